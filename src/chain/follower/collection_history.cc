@@ -42,15 +42,12 @@ std::optional<std::string> WrittenValue(const state::ReadWriteSet& results, Byte
 }  // namespace
 
 Result<std::string> CollectionHistory::PackageBefore(ByteView chaincode, std::uint64_t block) {
-  const auto definitions = Find(chaincode);
-  if (!definitions) return std::unexpected(definitions.error());
-  const auto newest = (*definitions)->upper_bound(block);
-  if (newest == (*definitions)->end() || newest->second == nullptr) return std::string();
+  GRAPEVINE_ASSIGN(const auto& definitions, Find(chaincode));
+  const auto newest = definitions->upper_bound(block);
+  if (newest == definitions->end() || newest->second == nullptr) return std::string();
   Package& package = *newest->second;
   if (!package.content) {
-    auto content = ReadPackage(package);
-    if (!content) return content;
-    package.content = std::move(*content);
+    GRAPEVINE_ASSIGN(package.content, ReadPackage(package));
   }
   return *package.content;
 }
@@ -74,10 +71,9 @@ Result<std::vector<std::string>> CollectionHistory::Chaincodes() const {
 }
 
 Result<std::vector<std::uint64_t>> CollectionHistory::DefinedIn(ByteView chaincode) {
-  const auto definitions = Find(chaincode);
-  if (!definitions) return std::unexpected(definitions.error());
+  GRAPEVINE_ASSIGN(const auto& definitions, Find(chaincode));
   std::vector<std::uint64_t> numbers;
-  for (const auto& [number, unused] : **definitions) numbers.push_back(number);
+  for (const auto& [number, unused] : *definitions) numbers.push_back(number);
   return numbers;
 }
 
@@ -103,12 +99,10 @@ Result<const CollectionHistory::Definitions*> CollectionHistory::Find(ByteView c
 Result<void> CollectionHistory::AddDefinitions(ByteView name_space, const std::string& definition_key,
                                                const std::string& package_key, const PackagePtr& earlier,
                                                Definitions& definitions) const {
-  const auto defined = blocks_.VersionsOf(name_space, definition_key, SIZE_MAX);
-  if (!defined) return std::unexpected(defined.error());
-  const auto written = blocks_.VersionsOf(name_space, package_key, SIZE_MAX);
-  if (!written) return std::unexpected(written.error());
+  GRAPEVINE_ASSIGN(const auto& defined, blocks_.VersionsOf(name_space, definition_key, SIZE_MAX));
+  GRAPEVINE_ASSIGN(const auto& written, blocks_.VersionsOf(name_space, package_key, SIZE_MAX));
   std::vector<std::shared_ptr<Package>> packages;
-  for (const state::Version& version : *written) {
+  for (const state::Version& version : written) {
     packages.push_back(std::make_shared<Package>(Package{name_space, package_key, version, {}}));
   }
   // An update that changes no collections does not write them again. Before the first one stands what a snapshot had.
@@ -118,8 +112,8 @@ Result<void> CollectionHistory::AddDefinitions(ByteView name_space, const std::s
         std::ranges::find_if(packages, [&](const auto& package) { return package->version.block <= block; });
     definitions[block] = latest == packages.end() ? earlier : *latest;
   };
-  for (const state::Version& version : *defined) add(version.block);
-  for (const state::Version& version : *written) add(version.block);
+  for (const state::Version& version : defined) add(version.block);
+  for (const state::Version& version : written) add(version.block);
   return {};
 }
 
@@ -129,12 +123,10 @@ Result<std::string> CollectionHistory::ReadPackage(const Package& package) const
     const bool is_bare = package.name_space == validation::kLegacyNamespace;
     return std::string(is_bare ? value : ledger::BytesField(value, kStateDataBytes));
   };
-  const auto newest = blocks_.Get(package.name_space, package.key);
-  if (!newest) return std::unexpected(newest.error());
-  if (*newest && (*newest)->version == package.version) return unwrap((*newest)->value);
-  const auto envelope = blocks_.ReadEnvelope({package.version.block, package.version.transaction, 0});
-  if (!envelope) return std::unexpected(envelope.error());
-  if (const auto transaction = validation::ParseTransaction(*envelope); transaction.results) {
+  GRAPEVINE_ASSIGN(const auto& newest, blocks_.Get(package.name_space, package.key));
+  if (newest && newest->version == package.version) return unwrap(newest->value);
+  GRAPEVINE_ASSIGN(const auto& envelope, blocks_.ReadEnvelope({package.version.block, package.version.transaction, 0}));
+  if (const auto transaction = validation::ParseTransaction(envelope); transaction.results) {
     if (const auto value = WrittenValue(*transaction.results, package.name_space, package.key)) return unwrap(*value);
   }
   return Fail(ErrorCode::kCorrupt, "block {}, transaction {} does not write {}, as the world state has it",

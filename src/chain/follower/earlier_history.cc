@@ -18,22 +18,21 @@ using base::Result;
 namespace {
 
 Result<state::BlockChanges> RecordedChangesOf(base::Bytes serialized) {
-  const auto block = validation::ParsedBlock::Parse(std::move(serialized));
-  if (!block) return std::unexpected(block.error());
-  const auto codes = ledger::TransactionCodes(block->view);
-  const auto commit_hash = ledger::RecordedCommitHash(block->view);
+  GRAPEVINE_ASSIGN(const auto& block, validation::ParsedBlock::Parse(std::move(serialized)));
+  const auto codes = ledger::TransactionCodes(block.view);
+  const auto commit_hash = ledger::RecordedCommitHash(block.view);
   if (!codes || !commit_hash || codes->contains(ledger::kNotValidated)) {
     return Fail(ErrorCode::kInvalid,
                 "block {} precedes it, and has lost its validation codes: restore the block files, or unjoin the "
                 "channel and join it by a snapshot",
-                block->number());
+                block.number());
   }
   state::BlockChanges changes;
-  changes.number = block->number();
+  changes.number = block.number();
   changes.codes = *codes;
   changes.commit_hash = *commit_hash;
   for (std::size_t i = 0; i < codes->size(); ++i) {
-    const validation::Transaction& transaction = block->transactions[i];
+    const validation::Transaction& transaction = block.transactions[i];
     const bool is_valid = (*codes)[i] == static_cast<char>(validation::Code::kValid);
     if (!is_valid || transaction.type != ::common::ENDORSER_TRANSACTION || !transaction.results) continue;
     state::AddHistory(*transaction.results, i, changes.history);
@@ -50,9 +49,8 @@ Result<void> ImportEarlierHistory(const ledger::BlockReader& blocks, std::uint64
     auto block = blocks.Read(end - 1);
     if (!block && block.error().code == ErrorCode::kNotFound) break;
     if (!block) return Fail(ErrorCode::kIo, "{}", block.error().message);
-    const auto changes = RecordedChangesOf(std::move(*block));
-    if (!changes) return std::unexpected(changes.error());
-    if (auto added = state::AddEarlierBlock(state, *changes); !added) return added;
+    GRAPEVINE_ASSIGN(const auto& changes, RecordedChangesOf(std::move(*block)));
+    GRAPEVINE_TRY(state::AddEarlierBlock(state, changes));
   }
   return {};
 }

@@ -68,14 +68,12 @@ void Follower::Open() {
         const auto dispute = blocks.ReadNote(kDisputeNote);
         if (!dispute) return base::Fail(base::ErrorCode::kIo, "{}", dispute.error().message);
         RestoringFolder restoring(*folder, blocks);
-        auto builder = StateBuilder::Open(restoring, blocks, height, channel, database, stop, relative);
-        if (!builder) return std::unexpected(builder.error());
-        const bool is_passed = restoring.limit() < std::max((*builder)->chain().height, (*builder)->trusted_height());
-        if (auto cleared = is_passed ? WriteShownLimit(blocks, kNoShownLimit) : Result<void>(); !cleared) {
-          return std::unexpected(cleared.error());
-        }
-        auto frozen = (*builder)->Freeze();
-        return OpenedState{std::move(*builder),      std::move(frozen),
+        GRAPEVINE_ASSIGN(auto&& builder,
+                         StateBuilder::Open(restoring, blocks, height, channel, database, stop, relative));
+        const bool is_passed = restoring.limit() < std::max(builder->chain().height, builder->trusted_height());
+        GRAPEVINE_TRY(is_passed ? WriteShownLimit(blocks, kNoShownLimit) : Result<void>());
+        auto frozen = builder->Freeze();
+        return OpenedState{std::move(builder),       std::move(frozen),
                            restoring.log(),          is_passed ? kNoShownLimit : restoring.limit(),
                            *note == kRestoredLedger, base::ParseNumber<std::uint64_t>(*dispute).value_or(0)};
       },

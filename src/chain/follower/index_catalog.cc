@@ -44,24 +44,21 @@ std::unexpected<base::Error> DamagedCatalog() {
 }  // namespace
 
 base::Result<std::uint64_t> ReadStateHeight(const OpenState& state) {
-  const auto savepoint = state.store.ReadSavepoint();
-  if (!savepoint) return std::unexpected(savepoint.error());
-  return *savepoint ? (*savepoint)->block + 1 : 0;
+  GRAPEVINE_ASSIGN(const auto& savepoint, state.store.ReadSavepoint());
+  return savepoint ? savepoint->block + 1 : 0;
 }
 
 base::Result<IndexCatalog> ReadIndexCatalog(const OpenState& state, const query::Collator& collator) {
-  const auto stored = state.index->Get(state::kQueryIndexKind);
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return IndexCatalog();
-  const auto height = ReadStateHeight(state);
-  if (!height) return std::unexpected(height.error());
-  ledger::ByteReader reader(**stored);
+  GRAPEVINE_ASSIGN(const auto& stored, state.index->Get(state::kQueryIndexKind));
+  if (!stored) return IndexCatalog();
+  GRAPEVINE_ASSIGN(const auto& height, ReadStateHeight(state));
+  ledger::ByteReader reader(*stored);
   const auto updated_to = reader.Varint();
   const auto version = reader.LengthPrefixed();
   if (!updated_to || !version) return DamagedCatalog();
   IndexCatalog catalog{.indexes = {},
-                       .is_outdated = *updated_to != *height || *version != query::SortKeyVersion(collator),
-                       .height = *height};
+                       .is_outdated = *updated_to != height || *version != query::SortKeyVersion(collator),
+                       .height = height};
   while (!reader.empty()) {
     auto index = TakeStoredIndex(reader);
     if (!index) return DamagedCatalog();

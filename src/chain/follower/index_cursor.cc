@@ -13,22 +13,20 @@ namespace {
 
 Result<std::vector<StoredIndex>> ReadCompleteIndexes(const JudgedState& state, const std::string& chaincode) {
   if (state.frozen_state() == nullptr) return {};
-  auto catalog = ReadIndexCatalog(*state.frozen_state(), query::Collator());
-  if (!catalog) return std::unexpected(catalog.error());
-  if (catalog->is_outdated) return {};
-  std::erase_if(catalog->indexes, [&](const StoredIndex& index) {
+  GRAPEVINE_ASSIGN(auto&& catalog, ReadIndexCatalog(*state.frozen_state(), query::Collator()));
+  if (catalog.is_outdated) return {};
+  std::erase_if(catalog.indexes, [&](const StoredIndex& index) {
     return index.phase != StoredIndex::Phase::kComplete || index.fields.chaincode != chaincode;
   });
-  return std::move(catalog->indexes);
+  return std::move(catalog.indexes);
 }
 
 }  // namespace
 
 Result<std::optional<IndexCursor>> IndexCursor::Open(const JudgedState& state, const std::string& chaincode,
                                                      const query::IndexRange& range) {
-  const auto indexes = ReadCompleteIndexes(state, chaincode);
-  if (!indexes) return std::unexpected(indexes.error());
-  for (const StoredIndex& index : *indexes) {
+  GRAPEVINE_ASSIGN(const auto& indexes, ReadCompleteIndexes(state, chaincode));
+  for (const StoredIndex& index : indexes) {
     if (index.fields.columns != range.columns) continue;
     return IndexCursor(*state.frozen_state()->index, EntryPrefix(index), range);
   }
@@ -37,25 +35,23 @@ Result<std::optional<IndexCursor>> IndexCursor::Open(const JudgedState& state, c
 
 Result<std::vector<std::vector<std::string>>> IndexCursor::ListIndexes(const JudgedState& state,
                                                                        const std::string& chaincode) {
-  const auto indexes = ReadCompleteIndexes(state, chaincode);
-  if (!indexes) return std::unexpected(indexes.error());
+  GRAPEVINE_ASSIGN(const auto& indexes, ReadCompleteIndexes(state, chaincode));
   std::vector<std::vector<std::string>> columns;
-  for (const StoredIndex& index : *indexes) columns.push_back(index.fields.columns);
+  for (const StoredIndex& index : indexes) columns.push_back(index.fields.columns);
   return columns;
 }
 
 Result<std::size_t> IndexCursor::Skip(std::size_t max) {
   for (std::size_t skipped = 0; skipped < max; ++skipped) {
-    const auto entry = Next();
-    if (!entry) return std::unexpected(entry.error());
-    if (!*entry) return skipped;
+    GRAPEVINE_ASSIGN(const auto& entry, Next());
+    if (!entry) return skipped;
   }
   return max;
 }
 
 Result<std::optional<IndexCursor::Entry>> IndexCursor::Next() {
   if (entries_.empty() && first_ < end_) {
-    if (auto read = ReadEntries(); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(ReadEntries());
   }
   if (entries_.empty()) return std::nullopt;
   Entry entry = std::move(entries_.front());

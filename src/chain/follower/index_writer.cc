@@ -165,57 +165,49 @@ Result<void> RemoveIndexPart(const OpenState& state, StoredIndex& index, query::
 
 Result<base::IndexBatch> IndexChangesOf(const OpenState& state, std::span<const state::BlockChanges> blocks) {
   const query::Collator collator;
-  auto catalog = ReadIndexCatalog(state, collator);
-  if (!catalog) return std::unexpected(catalog.error());
+  GRAPEVINE_ASSIGN(auto&& catalog, ReadIndexCatalog(state, collator));
   base::IndexBatch batch;
-  if (blocks.empty() || catalog->indexes.empty() || catalog->is_outdated) return batch;
+  if (blocks.empty() || catalog.indexes.empty() || catalog.is_outdated) return batch;
   std::map<std::string, std::vector<IndexEntries>> by_chaincode;
-  for (const StoredIndex& index : catalog->indexes) {
+  for (const StoredIndex& index : catalog.indexes) {
     if (index.phase != IndexPhase::kRemoving) by_chaincode[index.fields.chaincode].emplace_back(index, collator);
   }
   for (const auto& [chaincode, indexes] : by_chaincode) {
     for (const auto& [key, value] : LastValuesOf(blocks, chaincode)) {
-      const auto stored = state.store.Get(chaincode, key);
-      if (!stored) return std::unexpected(stored.error());
-      const auto before = SortKeysOfValue(key, *stored ? ByteView((*stored)->value) : ByteView(), indexes);
+      GRAPEVINE_ASSIGN(const auto& stored, state.store.Get(chaincode, key));
+      const auto before = SortKeysOfValue(key, stored ? ByteView(stored->value) : ByteView(), indexes);
       const auto after = SortKeysOfValue(key, value, indexes);
       for (std::size_t i = 0; i < indexes.size(); ++i) indexes[i].Replace(key, before[i], after[i], batch);
     }
   }
-  catalog->height = blocks.back().number + 1;
-  PutIndexCatalog(*catalog, collator, batch);
+  catalog.height = blocks.back().number + 1;
+  PutIndexCatalog(catalog, collator, batch);
   return batch;
 }
 
 Result<IndexProgress> UpdateIndexes(const OpenState& state, std::span<const IndexedFields> wanted,
                                     std::size_t part_bytes) {
   const query::Collator collator;
-  auto catalog = ReadIndexCatalog(state, collator);
-  if (!catalog) return std::unexpected(catalog.error());
-  const auto height = ReadStateHeight(state);
-  if (!height) return std::unexpected(height.error());
-  catalog->height = *height;
+  GRAPEVINE_ASSIGN(auto&& catalog, ReadIndexCatalog(state, collator));
+  GRAPEVINE_ASSIGN(catalog.height, ReadStateHeight(state));
   IndexProgress progress;
-  PlanIndexes(*catalog, wanted, progress.news);
-  std::vector<StoredIndex>& indexes = catalog->indexes;
+  PlanIndexes(catalog, wanted, progress.news);
+  std::vector<StoredIndex>& indexes = catalog.indexes;
   base::IndexBatch batch;
   if (const auto built = std::ranges::find(indexes, IndexPhase::kBuilding, &StoredIndex::phase);
       built != indexes.end()) {
-    const auto done =
-        BuildIndexPart(state, *catalog, *built, collator, query::Effort(part_bytes), batch, progress.news);
-    if (!done) return std::unexpected(done.error());
-    PlanIndexes(*catalog, wanted, progress.news);  // The replaced indexes can go if that was the last part.
+    GRAPEVINE_TRY(BuildIndexPart(state, catalog, *built, collator, query::Effort(part_bytes), batch, progress.news));
+    PlanIndexes(catalog, wanted, progress.news);  // The replaced indexes can go if that was the last part.
   } else if (const auto removed = std::ranges::find(indexes, IndexPhase::kRemoving, &StoredIndex::phase);
              removed != indexes.end()) {
-    const auto done = RemoveIndexPart(state, *removed, query::Effort(part_bytes), batch);
-    if (!done) return std::unexpected(done.error());
+    GRAPEVINE_TRY(RemoveIndexPart(state, *removed, query::Effort(part_bytes), batch));
     if (removed->next.empty()) indexes.erase(removed);
   } else {
     return progress;
   }
-  PutIndexCatalog(*catalog, collator, batch);
+  PutIndexCatalog(catalog, collator, batch);
   // A part that a crash loses is done again, so it needs no sync.
-  if (auto written = state.index->Write(batch, false); !written) return std::unexpected(written.error());
+  GRAPEVINE_TRY(state.index->Write(batch, false));
   progress.has_more =
       std::ranges::any_of(indexes, [](const StoredIndex& index) { return index.phase != IndexPhase::kComplete; });
   return progress;

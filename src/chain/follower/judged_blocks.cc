@@ -60,20 +60,17 @@ Bytes Serialize(ledger::BlockView& block, const state::BlockVerdict& verdict) {
 }  // namespace
 
 Result<Bytes> JudgedBlocks::Fill(const Bytes& block) const {
-  auto view = ledger::ParseBlock(block);
-  if (!view) return std::unexpected(view.error());
-  const auto verdict = ReadVerdict(view->header.number);
-  if (!verdict) return std::unexpected(verdict.error());
-  return Serialize(*view, *verdict);
+  GRAPEVINE_ASSIGN(auto&& view, ledger::ParseBlock(block));
+  GRAPEVINE_ASSIGN(const auto& verdict, ReadVerdict(view.header.number));
+  return Serialize(view, verdict);
 }
 
 Result<state::BlockVerdict> JudgedBlocks::ReadVerdict(std::uint64_t number) const {
   if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   if (state_ == nullptr) return NotOpen();
-  auto verdict = state_->store.VerdictOf(number);
-  if (!verdict) return std::unexpected(verdict.error());
-  if (!*verdict) return Fail(ErrorCode::kCorrupt, "the world state does not know what became of block {}", number);
-  return std::move(**verdict);
+  GRAPEVINE_ASSIGN(auto&& verdict, state_->store.VerdictOf(number));
+  if (!verdict) return Fail(ErrorCode::kCorrupt, "the world state does not know what became of block {}", number);
+  return std::move(*verdict);
 }
 
 Result<ledger::TransactionLocation> JudgedBlocks::FindTransaction(base::ByteView id) const {
@@ -99,9 +96,8 @@ Result<ledger::BlockRun> JudgedBlocks::ReadRun(std::uint64_t first, std::uint64_
     if (auto found = state_->store.VerdictsFrom(first, run->blocks.size())) verdicts = std::move(*found);
   }
   if (verdicts.empty()) {  // A look-up costs less than a scan, and says what is wrong.
-    auto verdict = ReadVerdict(first);
-    if (!verdict) return std::unexpected(verdict.error());
-    verdicts.push_back(std::move(*verdict));
+    GRAPEVINE_ASSIGN(auto&& verdict, ReadVerdict(first));
+    verdicts.push_back(std::move(verdict));
   }
   run->blocks.resize(verdicts.size());
   SetVerdicts(*run, verdicts);
@@ -127,12 +123,11 @@ Result<Bytes> JudgedBlocks::ReadByTransactionId(base::ByteView id) const {
 Result<ledger::TransactionLocation> JudgedBlocks::FindValidated(base::ByteView id) const {
   auto found = FindTransaction(id);
   if (!found) return std::unexpected(ExplainMissing(id, std::move(found.error())));
-  const auto verdict = ReadVerdict(found->block);
-  if (!verdict) return std::unexpected(verdict.error());
-  if (found->index >= verdict->codes.size()) {
+  GRAPEVINE_ASSIGN(const auto& verdict, ReadVerdict(found->block));
+  if (found->index >= verdict.codes.size()) {
     return Fail(ErrorCode::kCorrupt, "block {} does not have transaction [{}]", found->block, id);
   }
-  found->validation_code = static_cast<std::uint8_t>(verdict->codes[found->index]);
+  found->validation_code = static_cast<std::uint8_t>(verdict.codes[found->index]);
   return found;
 }
 
@@ -150,19 +145,16 @@ base::Error JudgedBlocks::ExplainMissing(base::ByteView id, base::Error error) c
 Result<JudgedBlocks> JudgedBlocks::AtOneMoment() const {
   if (state_ == nullptr) return NotOpen();
   if (frozen_state() != nullptr) return *this;
-  auto snapshot = state_->index->TakeSnapshot();
-  if (!snapshot) return std::unexpected(snapshot.error());
-  auto state = std::make_shared<const OpenState>(state_, std::move(*snapshot));
-  const auto savepoint = state->store.ReadSavepoint();
-  if (!savepoint) return std::unexpected(savepoint.error());
-  if (!*savepoint) return Fail(ErrorCode::kUnavailable, "no block is validated yet");
-  return JudgedBlocks(blocks_, std::move(state), (*savepoint)->block + 1, first_block_);
+  GRAPEVINE_ASSIGN(auto&& snapshot, state_->index->TakeSnapshot());
+  auto state = std::make_shared<const OpenState>(state_, std::move(snapshot));
+  GRAPEVINE_ASSIGN(const auto& savepoint, state->store.ReadSavepoint());
+  if (!savepoint) return Fail(ErrorCode::kUnavailable, "no block is validated yet");
+  return JudgedBlocks(blocks_, std::move(state), savepoint->block + 1, first_block_);
 }
 
 Result<std::shared_ptr<const JudgedState>> JudgedBlocks::Freeze() const {
-  auto moment = AtOneMoment();
-  if (!moment) return std::unexpected(moment.error());
-  return std::make_shared<const JudgedBlocks>(std::move(*moment));
+  GRAPEVINE_ASSIGN(auto&& moment, AtOneMoment());
+  return std::make_shared<const JudgedBlocks>(std::move(moment));
 }
 
 const SnapshotInfo* JudgedBlocks::beginning() const {
@@ -172,9 +164,8 @@ const SnapshotInfo* JudgedBlocks::beginning() const {
 }
 
 Result<bool> JudgedBlocks::HasTransaction(base::ByteView id) const {
-  const auto found = blocks_.index().FindTransaction(id, height_);
-  if (!found) return std::unexpected(found.error());
-  if (*found) return true;
+  GRAPEVINE_ASSIGN(const auto& found, blocks_.index().FindTransaction(id, height_));
+  if (found) return true;
   if (state_ == nullptr) return NotOpen();
   return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
 }

@@ -22,33 +22,28 @@ base::Result<ledger::BlockRun> JudgedState::ReadRun(std::uint64_t first, std::ui
 }
 
 base::Result<ledger::TransactionLocation> JudgedState::FindValidated(base::ByteView id) const {
-  const auto block = ReadByTransactionId(id);
-  if (!block) return std::unexpected(block.error());
-  const auto view = ledger::ParseBlock(*block);
-  if (!view) return std::unexpected(view.error());
-  const auto codes = ledger::TransactionCodes(*view);
-  if (!codes) return std::unexpected(codes.error());
-  for (std::size_t i = 0; i < codes->size(); ++i) {
-    if (ledger::TransactionId(view->transactions[i]) != id) continue;
-    return ledger::TransactionLocation{view->header.number, i, static_cast<std::uint8_t>((*codes)[i])};
+  GRAPEVINE_ASSIGN(const auto& block, ReadByTransactionId(id));
+  GRAPEVINE_ASSIGN(const auto& view, ledger::ParseBlock(block));
+  GRAPEVINE_ASSIGN(const auto& codes, ledger::TransactionCodes(view));
+  for (std::size_t i = 0; i < codes.size(); ++i) {
+    if (ledger::TransactionId(view.transactions[i]) != id) continue;
+    return ledger::TransactionLocation{view.header.number, i, static_cast<std::uint8_t>(codes[i])};
   }
-  return base::Fail(base::ErrorCode::kCorrupt, "block {} does not have transaction [{}]", view->header.number, id);
+  return base::Fail(base::ErrorCode::kCorrupt, "block {} does not have transaction [{}]", view.header.number, id);
 }
 
 base::Result<base::Bytes> JudgedState::ReadEnvelope(const ledger::TransactionLocation& location) const {
   const auto block = Read(location.block);
-  const auto view = block ? ledger::ParseBlock(*block) : std::unexpected(block.error());
-  if (!view) return std::unexpected(view.error());
-  if (location.index < view->transactions.size()) return block->Slice(view->transactions[location.index]);
+  GRAPEVINE_ASSIGN(const auto& view, block ? ledger::ParseBlock(*block) : std::unexpected(block.error()));
+  if (location.index < view.transactions.size()) return block->Slice(view.transactions[location.index]);
   return base::Fail(base::ErrorCode::kNotFound, "block {} has no transaction {}", location.block, location.index);
 }
 
 base::Result<std::optional<HashedKey>> JudgedState::KeyOf(base::ByteView chaincode, base::ByteView collection,
                                                           base::ByteView key_hash) const {
-  const auto value = Get(state::HashedNamespace(chaincode, collection), key_hash);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  return ToHashedKey(key_hash, **value);
+  GRAPEVINE_ASSIGN(const auto& value, Get(state::HashedNamespace(chaincode, collection), key_hash));
+  if (!value) return std::nullopt;
+  return ToHashedKey(key_hash, *value);
 }
 
 base::Result<std::vector<HashedKey>> JudgedState::KeysOf(base::ByteView chaincode, base::ByteView collection,

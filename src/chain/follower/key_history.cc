@@ -22,12 +22,8 @@ Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode
   std::optional<ledger::BlockView> view;  // borrows from the block
   for (const state::Version& version : versions) {
     if (!view || view->header.number != version.block) {
-      auto read = Read(version.block);
-      if (!read) return std::unexpected(read.error());
-      block = std::move(*read);
-      auto parsed = ledger::ParseBlock(block);
-      if (!parsed) return std::unexpected(parsed.error());
-      view = std::move(*parsed);
+      GRAPEVINE_ASSIGN(block, Read(version.block));
+      GRAPEVINE_ASSIGN(view, ledger::ParseBlock(block));
     }
     if (version.transaction >= view->transactions.size()) {
       return Fail(ErrorCode::kCorrupt, "block {} does not have transaction {}", version.block, version.transaction);
@@ -60,9 +56,8 @@ Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode
   while (!versions.empty() && bytes <= max_bytes) {
     std::size_t count = 1;
     while (count < versions.size() && versions[count].block == versions[0].block) ++count;
-    auto of_block = ReadChanges(chaincode, key, versions.first(count));
-    if (!of_block) return of_block;
-    for (KeyChange& change : *of_block) {
+    GRAPEVINE_ASSIGN(auto&& of_block, ReadChanges(chaincode, key, versions.first(count)));
+    for (KeyChange& change : of_block) {
       if (bytes > max_bytes) break;
       if (change.value) bytes += change.value->size();
       changes.push_back(std::move(change));
@@ -79,13 +74,12 @@ Result<KeyHistory> JudgedState::ReadHistory(base::ByteView chaincode, base::Byte
 Result<KeyHistory> ReadKeyHistory(const JudgedState& state, base::ByteView chaincode, base::ByteView key,
                                   const KeyHistoryLimits& limits) {
   // One more than the limit shows whether the history goes on.
-  const auto versions = state.VersionsOf(chaincode, key, std::max(limits.max_changes, limits.max_changes + 1));
-  if (!versions) return std::unexpected(versions.error());
-  const auto newest = std::span(*versions).first(std::min(versions->size(), limits.max_changes));
-  auto changes = state.ReadChanges(chaincode, key, newest, limits.max_value_bytes);
-  if (!changes) return std::unexpected(changes.error());
-  const bool is_complete = state.first_block() == 0 && changes->size() == versions->size();
-  return KeyHistory{.changes = std::move(*changes), .is_complete = is_complete};
+  GRAPEVINE_ASSIGN(const auto& versions,
+                   state.VersionsOf(chaincode, key, std::max(limits.max_changes, limits.max_changes + 1)));
+  const auto newest = std::span(versions).first(std::min(versions.size(), limits.max_changes));
+  GRAPEVINE_ASSIGN(auto&& changes, state.ReadChanges(chaincode, key, newest, limits.max_value_bytes));
+  const bool is_complete = state.first_block() == 0 && changes.size() == versions.size();
+  return KeyHistory{.changes = std::move(changes), .is_complete = is_complete};
 }
 
 }  // namespace grapevine::follower

@@ -31,14 +31,13 @@ class RestoringFolder final : public StateFolder {
   RestoringFolder(StateFolder& folder, const ledger::BlockReader& blocks) : folder_(folder), blocks_(blocks) {}
 
   base::Result<std::unique_ptr<base::KeyValueIndex>> Open() override {
-    auto index = folder_.Open();
-    if (!index) return index;
+    GRAPEVINE_ASSIGN(auto&& index, folder_.Open());
     // The note is read only now, because an earlier follower's job can write it for as long as it has the state open.
     const auto note = blocks_.ReadNote(kShownLimitNote);
     if (!note) return base::Fail(base::ErrorCode::kIo, "{}", note.error().message);
     limit_ = base::ParseNumber<std::uint64_t>(*note).value_or(kNoShownLimit);
-    auto log = std::make_unique<UndoLog>(std::move(*index));
-    if (auto restored = log->Restore(limit_); !restored) return std::unexpected(restored.error());
+    auto log = std::make_unique<UndoLog>(std::move(index));
+    GRAPEVINE_TRY(log->Restore(limit_));
     log_ = log.get();
     return log;
   }

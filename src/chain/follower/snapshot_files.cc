@@ -17,9 +17,8 @@ constexpr std::size_t kWrittenAtOnce = 1UL << 20;
 }  // namespace
 
 Result<SnapshotFileWriter> SnapshotFileWriter::Create(base::FileSystem& files, const std::string& path) {
-  auto file = files.OpenForAppend(path);
-  if (!file) return std::unexpected(file.error());
-  SnapshotFileWriter writer(std::move(*file));
+  GRAPEVINE_ASSIGN(auto&& file, files.OpenForAppend(path));
+  SnapshotFileWriter writer(std::move(file));
   writer.buffer_ = kFileFormat;
   return writer;
 }
@@ -42,16 +41,15 @@ Result<void> SnapshotFileWriter::Flush() {
 }
 
 Result<std::string> SnapshotFileWriter::Finish() {
-  if (auto written = Flush(); !written) return std::unexpected(written.error());
-  if (auto synced = file_->Sync(); !synced) return std::unexpected(synced.error());
+  GRAPEVINE_TRY(Flush());
+  GRAPEVINE_TRY(file_->Sync());
   return hasher_.Finish().ToHex();
 }
 
 Result<void> SnapshotPairWriter::Add(ByteView item) {
   if (data_ == nullptr) {
-    auto created = SnapshotFileWriter::Create(files_, folder_ + "/" + name_ + ".data");
-    if (!created) return std::unexpected(created.error());
-    data_ = std::make_unique<SnapshotFileWriter>(std::move(*created));
+    GRAPEVINE_ASSIGN(auto&& created, SnapshotFileWriter::Create(files_, folder_ + "/" + name_ + ".data"));
+    data_ = std::make_unique<SnapshotFileWriter>(std::move(created));
   }
   ++items_;
   return data_->AddBytes(item);
@@ -59,16 +57,13 @@ Result<void> SnapshotPairWriter::Add(ByteView item) {
 
 Result<void> SnapshotPairWriter::Finish(ByteView metadata, std::map<std::string, std::string>& hashes) {
   if (data_ == nullptr) return {};
-  auto data_hash = data_->Finish();
-  if (!data_hash) return std::unexpected(data_hash.error());
+  GRAPEVINE_ASSIGN(auto&& data_hash, data_->Finish());
   const std::string name = name_ + ".metadata";
-  auto file = SnapshotFileWriter::Create(files_, folder_ + "/" + name);
-  if (!file) return std::unexpected(file.error());
-  if (auto added = file->Add(metadata); !added) return added;
-  auto hash = file->Finish();
-  if (!hash) return std::unexpected(hash.error());
-  hashes[name_ + ".data"] = std::move(*data_hash);
-  hashes[name] = std::move(*hash);
+  GRAPEVINE_ASSIGN(auto&& file, SnapshotFileWriter::Create(files_, folder_ + "/" + name));
+  GRAPEVINE_TRY(file.Add(metadata));
+  GRAPEVINE_ASSIGN(auto&& hash, file.Finish());
+  hashes[name_ + ".data"] = std::move(data_hash);
+  hashes[name] = std::move(hash);
   return {};
 }
 

@@ -42,14 +42,12 @@ class SnapshotImport {
 
  private:
   Result<void> ReadIds() {
-    auto ids = SnapshotFileReader::Open(snapshot_, std::string(kTransactionIdsPair) + ".data");
-    if (!ids) return std::unexpected(ids.error());
-    for (auto more = ids->HasMore(); !more || *more; more = ids->HasMore()) {
+    GRAPEVINE_ASSIGN(auto&& ids, SnapshotFileReader::Open(snapshot_, std::string(kTransactionIdsPair) + ".data"));
+    for (auto more = ids.HasMore(); !more || *more; more = ids.HasMore()) {
       if (!more) return std::unexpected(more.error());
-      const auto id = ids->ReadBytes();
-      if (!id) return std::unexpected(id.error());
-      part_.transaction_ids.emplace_back(*id);
-      if (auto added = Added(id->size()); !added) return added;
+      GRAPEVINE_ASSIGN(const auto& id, ids.ReadBytes());
+      part_.transaction_ids.emplace_back(id);
+      GRAPEVINE_TRY(Added(id.size()));
     }
     return {};
   }
@@ -57,19 +55,16 @@ class SnapshotImport {
   Result<void> ReadCollections() {
     const std::string name = std::string(kCollectionsPair) + ".data";
     if (!info_.files.contains(name)) return {};
-    auto entries = SnapshotFileReader::Open(snapshot_, name);
-    if (!entries) return std::unexpected(entries.error());
-    for (auto more = entries->HasMore(); !more || *more; more = entries->HasMore()) {
+    GRAPEVINE_ASSIGN(auto&& entries, SnapshotFileReader::Open(snapshot_, name));
+    for (auto more = entries.HasMore(); !more || *more; more = entries.HasMore()) {
       if (!more) return std::unexpected(more.error());
-      const auto key = entries->ReadBytes();
-      if (!key) return std::unexpected(key.error());
-      auto package = DecodeCollectionsKey(*key);
-      if (!package) return entries->Damaged();
-      const auto content = entries->ReadBytes();
-      if (!content) return std::unexpected(content.error());
-      package->content = *content;
+      GRAPEVINE_ASSIGN(const auto& key, entries.ReadBytes());
+      auto package = DecodeCollectionsKey(key);
+      if (!package) return entries.Damaged();
+      GRAPEVINE_ASSIGN(const auto& content, entries.ReadBytes());
+      package->content = content;
       part_.collections.push_back(std::move(*package));
-      if (auto added = Added(content->size()); !added) return added;
+      GRAPEVINE_TRY(Added(content.size()));
     }
     return {};
   }
@@ -108,11 +103,10 @@ class SnapshotImport {
           }
           const std::string chaincode = name_space.substr(0, mark);
           const std::string collection = name_space.substr(mark + kHashedNamespaceMark.size());
-          const auto lives = definitions.BlockToLive(chaincode, collection);
-          if (!lives) return std::unexpected(lives.error());
+          GRAPEVINE_ASSIGN(const auto& lives, definitions.BlockToLive(chaincode, collection));
           const std::uint64_t written_in = value.version.block;
-          if (*lives != 0 && *lives < std::numeric_limits<std::uint64_t>::max() - written_in) {
-            part_.expiring.emplace_back(written_in + *lives + 1,
+          if (lives != 0 && lives < std::numeric_limits<std::uint64_t>::max() - written_in) {
+            part_.expiring.emplace_back(written_in + lives + 1,
                                         state::ExpiringKey{chaincode, collection, std::string(key), written_in});
           }
           part_.values[chaincode].collections[collection].Set(key, value);

@@ -46,9 +46,8 @@ std::optional<std::pair<ByteView, state::StoredValue>> DecodeRecord(ByteView rec
 
 // Reads a small file of the snapshot.
 Result<std::string> ReadText(const SnapshotSource& snapshot, const char* name) {
-  const auto file = snapshot.files->OpenForRead(snapshot.folder + "/" + name);
-  if (!file) return std::unexpected(file.error());
-  return (*file)->ReadAt(0, kReadAtOnce);
+  GRAPEVINE_ASSIGN(const auto& file, snapshot.files->OpenForRead(snapshot.folder + "/" + name));
+  return file->ReadAt(0, kReadAtOnce);
 }
 
 Result<std::string> CopyFile(base::File& from, base::File& to, const std::stop_token& stop) {
@@ -56,14 +55,13 @@ Result<std::string> CopyFile(base::File& from, base::File& to, const std::stop_t
   for (std::uint64_t offset = 0;;) {
     if (stop.stop_requested())
       return Fail(ErrorCode::kCancelled, "the snapshot is not taken over: the peer is stopping");
-    const auto part = from.ReadAt(offset, kReadAtOnce);
-    if (!part) return part;
-    if (part->empty()) break;
-    hasher.Update(*part);
-    offset += part->size();
-    if (auto written = to.Append(*part); !written) return std::unexpected(written.error());
+    GRAPEVINE_ASSIGN(const auto& part, from.ReadAt(offset, kReadAtOnce));
+    if (part.empty()) break;
+    hasher.Update(part);
+    offset += part.size();
+    GRAPEVINE_TRY(to.Append(part));
   }
-  if (auto synced = to.Sync(); !synced) return std::unexpected(synced.error());
+  GRAPEVINE_TRY(to.Sync());
   return hasher.Finish().ToHex();
 }
 
@@ -104,21 +102,16 @@ Result<void> CopySnapshot(const SnapshotSource& snapshot, const SnapshotInfo& in
   expected[kAdditionalFile] = crypto::Sha256(AdditionalText(info)).ToHex();
   // All must be there before hours are spent on one of them.
   for (const auto& [name, unused] : expected) {
-    if (auto file = snapshot.files->OpenForRead(snapshot.folder + "/" + name); !file) {
-      return std::unexpected(file.error());
-    }
+    GRAPEVINE_TRY(snapshot.files->OpenForRead(snapshot.folder + "/" + name));
   }
   for (const auto& [name, hash] : expected) {
-    const auto from = snapshot.files->OpenForRead(snapshot.folder + "/" + name);
-    if (!from) return std::unexpected(from.error());
-    const auto to = files.OpenForAppend(folder + "/" + name);
-    if (!to) return std::unexpected(to.error());
-    const auto copied = CopyFile(**from, **to, stop);
-    if (!copied) return std::unexpected(copied.error());
-    if (*copied != hash) {
+    GRAPEVINE_ASSIGN(const auto& from, snapshot.files->OpenForRead(snapshot.folder + "/" + name));
+    GRAPEVINE_ASSIGN(const auto& to, files.OpenForAppend(folder + "/" + name));
+    GRAPEVINE_ASSIGN(const auto& copied, CopyFile(*from, *to, stop));
+    if (copied != hash) {
       return Fail(ErrorCode::kCorrupt,
                   "'{}/{}' is not as it was when the snapshot was made: its SHA-256 is {} instead of {}",
-                  snapshot.folder, name, *copied, hash);
+                  snapshot.folder, name, copied, hash);
     }
   }
   return files.SyncFolder(folder);
@@ -126,13 +119,11 @@ Result<void> CopySnapshot(const SnapshotSource& snapshot, const SnapshotInfo& in
 
 Result<SnapshotFileReader> SnapshotFileReader::Open(const SnapshotSource& snapshot, const std::string& name) {
   std::string path = snapshot.folder + "/" + name;
-  auto file = snapshot.files->OpenForRead(path);
-  if (!file) return std::unexpected(file.error());
-  SnapshotFileReader reader(std::move(*file), std::move(path));
-  const auto format = reader.Peek(1);
-  if (!format) return std::unexpected(format.error());
-  if (format->empty()) return reader.Damaged();
-  if (format->front() != kKnownFormat) {
+  GRAPEVINE_ASSIGN(auto&& file, snapshot.files->OpenForRead(path));
+  SnapshotFileReader reader(std::move(file), std::move(path));
+  GRAPEVINE_ASSIGN(const auto& format, reader.Peek(1));
+  if (format.empty()) return reader.Damaged();
+  if (format.front() != kKnownFormat) {
     return Fail(ErrorCode::kInvalid, "'{}' has a format that this program does not know", reader.path_);
   }
   ++reader.used_;
@@ -146,80 +137,66 @@ std::unexpected<base::Error> SnapshotFileReader::Damaged() const {
 Result<ByteView> SnapshotFileReader::Peek(std::size_t size) {
   if (buffer_.size() - used_ < size) {
     buffer_.erase(0, std::exchange(used_, 0));
-    const auto more = file_->ReadAt(offset_, std::max(size - buffer_.size(), kReadAtOnce));
-    if (!more) return std::unexpected(more.error());
-    buffer_ += *more;
-    offset_ += more->size();
+    GRAPEVINE_ASSIGN(const auto& more, file_->ReadAt(offset_, std::max(size - buffer_.size(), kReadAtOnce)));
+    buffer_ += more;
+    offset_ += more.size();
   }
   return ByteView(buffer_).substr(used_, size);
 }
 
 Result<bool> SnapshotFileReader::HasMore() {
-  const auto next = Peek(1);
-  if (!next) return std::unexpected(next.error());
-  return !next->empty();
+  GRAPEVINE_ASSIGN(const auto& next, Peek(1));
+  return !next.empty();
 }
 
 Result<std::uint64_t> SnapshotFileReader::ReadNumber() {
-  const auto next = Peek(kMaxVarintBytes);
-  if (!next) return std::unexpected(next.error());
-  ledger::ByteReader reader(*next);
+  GRAPEVINE_ASSIGN(const auto& next, Peek(kMaxVarintBytes));
+  ledger::ByteReader reader(next);
   const auto number = reader.Varint();
   if (!number) return Damaged();
-  used_ += next->size() - reader.rest().size();
+  used_ += next.size() - reader.rest().size();
   return *number;
 }
 
 Result<ByteView> SnapshotFileReader::ReadBytes() {
-  const auto size = ReadNumber();
-  if (!size) return std::unexpected(size.error());
-  const auto content = Peek(*size);
+  GRAPEVINE_ASSIGN(const auto& size, ReadNumber());
+  const auto content = Peek(size);
   if (!content) return content;
-  if (content->size() < *size) return Damaged();
-  used_ += *size;
+  if (content->size() < size) return Damaged();
+  used_ += size;
   return content;
 }
 
 Result<SnapshotStateReader> SnapshotStateReader::Open(const SnapshotSource& snapshot, const std::string& pair) {
-  auto rows = SnapshotFileReader::Open(snapshot, pair + ".metadata");
-  if (!rows) return std::unexpected(rows.error());
-  auto records = SnapshotFileReader::Open(snapshot, pair + ".data");
-  if (!records) return std::unexpected(records.error());
-  const auto count = rows->ReadNumber();
-  if (!count) return std::unexpected(count.error());
-  return SnapshotStateReader(std::move(*rows), std::move(*records), *count);
+  GRAPEVINE_ASSIGN(auto&& rows, SnapshotFileReader::Open(snapshot, pair + ".metadata"));
+  GRAPEVINE_ASSIGN(auto&& records, SnapshotFileReader::Open(snapshot, pair + ".data"));
+  GRAPEVINE_ASSIGN(const auto& count, rows.ReadNumber());
+  return SnapshotStateReader(std::move(rows), std::move(records), count);
 }
 
 // The metadata tells how many of the records belong to each namespace.
 Result<bool> SnapshotStateReader::Read(std::uint64_t max, const VisitValue& visit) {
   for (; max > 0; --max, --keys_left_) {
     for (; keys_left_ == 0 && namespaces_left_ > 0; --namespaces_left_) {
-      const auto name = rows_.ReadBytes();
-      if (!name) return std::unexpected(name.error());
-      name_space_ = *name;
-      const auto keys = rows_.ReadNumber();
-      if (!keys) return std::unexpected(keys.error());
-      keys_left_ = *keys;
+      GRAPEVINE_ASSIGN(name_space_, rows_.ReadBytes());
+      GRAPEVINE_ASSIGN(keys_left_, rows_.ReadNumber());
     }
     if (keys_left_ == 0) {
       auto more = records_.HasMore();
       if (more && *more) return records_.Damaged();
       return more;
     }
-    const auto record = records_.ReadBytes();
-    if (!record) return std::unexpected(record.error());
-    auto decoded = DecodeRecord(*record);
+    GRAPEVINE_ASSIGN(const auto& record, records_.ReadBytes());
+    auto decoded = DecodeRecord(record);
     if (!decoded) return records_.Damaged();
-    const auto visited = visit(name_space_, decoded->first, std::move(decoded->second));
-    if (!visited) return std::unexpected(visited.error());
+    GRAPEVINE_TRY(visit(name_space_, decoded->first, std::move(decoded->second)));
   }
   return true;
 }
 
 Result<void> ReadSnapshotState(const SnapshotSource& snapshot, const std::string& pair, const VisitValue& visit) {
-  auto reader = SnapshotStateReader::Open(snapshot, pair);
-  if (!reader) return std::unexpected(reader.error());
-  const auto read = reader->Read(UINT64_MAX, visit);
+  GRAPEVINE_ASSIGN(auto&& reader, SnapshotStateReader::Open(snapshot, pair));
+  const auto read = reader.Read(UINT64_MAX, visit);
   return read ? Result<void>() : std::unexpected(read.error());
 }
 

@@ -12,7 +12,7 @@ using base::Result;
 
 Result<void> StatePairWriter::Add(ByteView name_space, ByteView key, const state::StoredValue& value) {
   if (rows_.empty() || rows_.back().first != name_space) {
-    if (auto written = WriteHeld(); !written) return written;
+    GRAPEVINE_TRY(WriteHeld());
     rows_.emplace_back(name_space, 0);
   }
   ++rows_.back().second;
@@ -27,7 +27,7 @@ Result<void> StatePairWriter::Add(ByteView name_space, ByteView key, const state
 }
 
 Result<void> StatePairWriter::Finish(std::map<std::string, std::string>& hashes) {
-  if (auto written = WriteHeld(); !written) return written;
+  GRAPEVINE_TRY(WriteHeld());
   std::string metadata;
   ledger::AppendVarint(metadata, rows_.size());
   for (const auto& [name_space, count] : rows_) {
@@ -40,7 +40,7 @@ Result<void> StatePairWriter::Finish(std::map<std::string, std::string>& hashes)
 
 Result<void> StatePairWriter::WriteHeld() {
   for (const auto& [text, record] : held_) {
-    if (auto added = pair_.Add(record); !added) return added;
+    GRAPEVINE_TRY(pair_.Add(record));
   }
   held_.clear();
   return {};

@@ -42,13 +42,13 @@ class EarlierIds {
   Result<void> Take(const ByteView* end, SnapshotPairWriter& pair) {
     for (;;) {
       if (next_.empty()) {
-        if (auto read = Read(); !read) return read;
+        GRAPEVINE_TRY(Read());
         if (next_.empty()) return {};
       }
       const std::string& id = next_.front();
       if (end != nullptr && std::pair(end->size(), *end) < std::pair(id.size(), ByteView(id))) return {};
       if (end == nullptr || id != *end) {
-        if (auto added = pair.Add(id); !added) return added;
+        GRAPEVINE_TRY(pair.Add(id));
       }
       next_.pop_front();
     }
@@ -118,16 +118,13 @@ class SnapshotWriter {
 
   Result<void> WriteCollections(const JudgedBlocks& blocks, std::map<std::string, std::string>& hashes) {
     CollectionHistory history(blocks);
-    const auto chaincodes = history.Chaincodes();
-    if (!chaincodes) return std::unexpected(chaincodes.error());
+    GRAPEVINE_ASSIGN(const auto& chaincodes, history.Chaincodes());
     std::vector<state::CollectionPackage> packages;
-    for (const std::string& chaincode : *chaincodes) {
-      const auto defined = history.DefinedIn(chaincode);
-      if (!defined) return std::unexpected(defined.error());
-      for (const std::uint64_t number : *defined) {
-        auto package = history.PackageBefore(chaincode, number + 1);
-        if (!package) return std::unexpected(package.error());
-        packages.push_back({chaincode, number, std::move(*package)});
+    for (const std::string& chaincode : chaincodes) {
+      GRAPEVINE_ASSIGN(const auto& defined, history.DefinedIn(chaincode));
+      for (const std::uint64_t number : defined) {
+        GRAPEVINE_ASSIGN(auto&& package, history.PackageBefore(chaincode, number + 1));
+        packages.push_back({chaincode, number, std::move(package)});
       }
     }
     return WriteCollections(packages, hashes);
@@ -158,10 +155,9 @@ class SnapshotWriter {
 
  private:
   Result<void> WriteText(const char* name, const std::string& text) {
-    const auto file = files_.OpenForAppend(folder_ + "/" + name);
-    if (!file) return std::unexpected(file.error());
-    if (auto written = (*file)->Append(text); !written) return written;
-    return (*file)->Sync();
+    GRAPEVINE_ASSIGN(const auto& file, files_.OpenForAppend(folder_ + "/" + name));
+    GRAPEVINE_TRY(file->Append(text));
+    return file->Sync();
   }
 
   // Keeps the outcome of a visitor's step, and returns whether the visitor should go on.
@@ -181,11 +177,9 @@ Result<std::string> PreviousHashOf(const JudgedBlocks& blocks, std::uint64_t num
   if (const SnapshotInfo* beginning = blocks.beginning(); beginning != nullptr && beginning->last_block == number) {
     return beginning->previous_block_hash;
   }
-  const auto block = blocks.Read(number);
-  if (!block) return std::unexpected(block.error());
-  const auto view = ledger::ParseBlock(*block);
-  if (!view) return std::unexpected(view.error());
-  return std::string(view->header.previous_hash);
+  GRAPEVINE_ASSIGN(const auto& block, blocks.Read(number));
+  GRAPEVINE_ASSIGN(const auto& view, ledger::ParseBlock(block));
+  return std::string(view.header.previous_hash);
 }
 
 }  // namespace
@@ -206,16 +200,13 @@ Result<SnapshotInfo> WriteSnapshot(base::FileSystem& files, const std::string& f
   SnapshotInfo info;
   info.channel = channel;
   info.database = database;
-  auto savepoint = writer.WriteState(*blocks.state(), database, info.files);
-  if (!savepoint) return std::unexpected(savepoint.error());
-  info.last_block = savepoint->block;
-  info.last_block_hash = std::move(savepoint->block_hash);
-  info.commit_hash = std::move(savepoint->commit_hash);
+  GRAPEVINE_ASSIGN(auto&& savepoint, writer.WriteState(*blocks.state(), database, info.files));
+  info.last_block = savepoint.block;
+  info.last_block_hash = std::move(savepoint.block_hash);
+  info.commit_hash = std::move(savepoint.commit_hash);
 
   const JudgedBlocks until_then = blocks.Until(info.last_block + 1);
-  auto previous_hash = PreviousHashOf(until_then, info.last_block);
-  if (!previous_hash) return std::unexpected(previous_hash.error());
-  info.previous_block_hash = std::move(*previous_hash);
+  GRAPEVINE_ASSIGN(info.previous_block_hash, PreviousHashOf(until_then, info.last_block));
   auto written = writer.WriteIds(until_then, info.files);
   if (written) written = writer.WriteCollections(until_then, info.files);
   return written ? writer.Finish(std::move(info)) : std::unexpected(written.error());
@@ -226,11 +217,10 @@ Result<SnapshotInfo> WriteSnapshotOfState(base::FileSystem& files, const std::st
                                           const std::vector<state::CollectionPackage>& collections,
                                           const std::stop_token& stop) {
   SnapshotWriter writer(files, folder, stop);
-  auto savepoint = writer.WriteState(store, state::StateDatabase::kLevelDb, info.files);
-  if (!savepoint) return std::unexpected(savepoint.error());
-  info.last_block = savepoint->block;
-  info.last_block_hash = std::move(savepoint->block_hash);
-  info.commit_hash = std::move(savepoint->commit_hash);
+  GRAPEVINE_ASSIGN(auto&& savepoint, writer.WriteState(store, state::StateDatabase::kLevelDb, info.files));
+  info.last_block = savepoint.block;
+  info.last_block_hash = std::move(savepoint.block_hash);
+  info.commit_hash = std::move(savepoint.commit_hash);
   auto written = FinishCounted(ids, ids.items(), info.files);
   if (written) written = writer.WriteCollections(collections, info.files);
   return written ? writer.Finish(std::move(info)) : std::unexpected(written.error());

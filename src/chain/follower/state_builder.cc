@@ -112,11 +112,10 @@ Result<std::string> HashOf(std::uint64_t number, const ledger::BlockReader& bloc
 // names blocks that are gone, or lacks blocks that are here.
 Result<void> CheckBeginning(std::uint64_t last_block, const state::StateStore& store,
                             const ledger::BlockReader& blocks) {
-  const auto results = store.VerdictOf(last_block);
-  if (!results) return std::unexpected(results.error());
+  GRAPEVINE_ASSIGN(const auto& results, store.VerdictOf(last_block));
   const auto block = blocks.Read(last_block);
   if (!block && block.error().code != ErrorCode::kNotFound) return std::unexpected(OfLedger(block.error()));
-  if (results->has_value() == block.has_value()) return {};
+  if (results.has_value() == block.has_value()) return {};
   return Fail(ErrorCode::kCorrupt, "it comes of an earlier ledger, and this one begins with a snapshot of block {}",
               last_block);
 }
@@ -134,22 +133,20 @@ Result<JudgedChain> FindChain(const state::Savepoint& savepoint, const state::St
                 savepoint.block, beginning->last_block);
   }
   if (beginning) {
-    if (auto same = CheckBeginning(beginning->last_block, store, blocks); !same) return std::unexpected(same.error());
+    GRAPEVINE_TRY(CheckBeginning(beginning->last_block, store, blocks));
   }
-  const auto hash = HashOf(savepoint.block, blocks, beginning);
-  if (!hash) return std::unexpected(hash.error());
-  if (*hash != savepoint.block_hash) {
+  GRAPEVINE_ASSIGN(const auto& hash, HashOf(savepoint.block, blocks, beginning));
+  if (hash != savepoint.block_hash) {
     return Fail(ErrorCode::kCorrupt, "it is that of another chain, whose block {} is another one", savepoint.block);
   }
-  const auto stored = store.Get({}, state::kConfigurationKey);
-  if (!stored) return std::unexpected(stored.error());
+  GRAPEVINE_ASSIGN(const auto& stored, store.Get({}, state::kConfigurationKey));
   auto config = validation::ConfigurationIn(
       store, channel,
       relative == nullptr ? msp::ChannelConfig::Relatives() : msp::ChannelConfig::Relatives(&relative, 1));
   if (!config && config.error().code == ErrorCode::kIo) return std::unexpected(config.error());
   if (!config) return Fail(ErrorCode::kCorrupt, "{}", config.error().message);
   return JudgedChain{
-      .height = savepoint.block + 1, .config = std::move(*config), .config_number = (*stored)->version.block};
+      .height = savepoint.block + 1, .config = std::move(*config), .config_number = stored->version.block};
 }
 
 // Files that are damaged stay so, however often the state is built anew.
@@ -164,10 +161,9 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
                                                          std::uint64_t ledger_height, const std::string& channel,
                                                          state::StateDatabase database, const std::stop_token& stop,
                                                          const msp::ChannelConfigPtr& relative) {
-  auto index = folder.Open();
-  if (!index) return std::unexpected(index.error());
-  auto state = std::make_shared<OpenState>(std::move(*index));
-  if (auto opened = state->store.Open(); !opened) return std::unexpected(opened.error());
+  GRAPEVINE_ASSIGN(auto&& index, folder.Open());
+  auto state = std::make_shared<OpenState>(std::move(index));
+  GRAPEVINE_TRY(state->store.Open());
   std::optional<SnapshotInfo>& beginning = state->beginning;
   const auto snapshot = folder.snapshot();
   if (snapshot) {
@@ -193,9 +189,7 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
   if (!savepoint) return std::unexpected(savepoint.error());
   JudgedChain chain;
   if (*savepoint) {
-    auto found = FindChain(**savepoint, state->store, blocks, ledger_height, beginning, channel, relative);
-    if (!found) return std::unexpected(found.error());
-    chain = std::move(*found);
+    GRAPEVINE_ASSIGN(chain, FindChain(**savepoint, state->store, blocks, ledger_height, beginning, channel, relative));
   }
   state->may_have_snapshot_ids = false;
   const auto scanned = state->store.ScanSnapshotIds({}, [&](base::ByteView) {
@@ -240,9 +234,7 @@ Result<state::BlockChanges> StateBuilder::JudgeOne(const NextBlock& block) {
   }
   std::optional<validation::ParsedBlock> parsed;
   if (block.prepared == nullptr) {
-    auto own = validation::ParsedBlock::Parse(block.bytes);
-    if (!own) return std::unexpected(own.error());
-    parsed = std::move(*own);
+    GRAPEVINE_ASSIGN(parsed, validation::ParsedBlock::Parse(block.bytes));
   }
   auto changes = judge_.Replay(parsed ? *parsed : block.prepared->block);
   if (changes || changes.error().code != ErrorCode::kInvalid) return changes;

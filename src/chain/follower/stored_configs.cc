@@ -32,28 +32,25 @@ Result<EarlierConfig> ReadConfigBefore(std::uint64_t number, ConfigLookup lookup
                                        msp::ChannelConfig::Relatives relatives) {
   for (std::uint64_t end = number; end > store.first_block(); --end) {
     const auto previous = store.reader().Read(end - 1);
-    const auto view = previous ? ledger::ParseBlock(*previous) : std::unexpected(previous.error());
-    if (!view) return std::unexpected(view.error());
-    if (lookup == ConfigLookup::kBySearch && !ledger::IsConfigBlock(*view)) continue;
-    const std::uint64_t named = ledger::LastConfigNumber(*view).value_or(end - 1);
+    GRAPEVINE_ASSIGN(const auto& view, previous ? ledger::ParseBlock(*previous) : std::unexpected(previous.error()));
+    if (lookup == ConfigLookup::kBySearch && !ledger::IsConfigBlock(view)) continue;
+    const std::uint64_t named = ledger::LastConfigNumber(view).value_or(end - 1);
     if (named < store.first_block()) break;
     auto block = store.reader().Read(named);
     if (block && !msp::Block(*block).is_config()) {
       lookup = ConfigLookup::kBySearch;
       continue;
     }
-    auto config = block ? msp::ChannelConfig::FromBlock(*block, relatives) : std::unexpected(block.error());
-    if (!config) return std::unexpected(config.error());
-    return EarlierConfig{std::move(*config), std::move(*block)};
+    GRAPEVINE_ASSIGN(auto&& config,
+                     block ? msp::ChannelConfig::FromBlock(*block, relatives) : std::unexpected(block.error()));
+    return EarlierConfig{std::move(config), std::move(*block)};
   }
   if (!snapshot) return EarlierConfig{};
-  const auto info = ReadSnapshotInfo(*snapshot);
-  if (!info) return std::unexpected(info.error());
+  GRAPEVINE_ASSIGN(const auto& info, ReadSnapshotInfo(*snapshot));
   // After a take-over, the snapshot can be later than the ledger's first blocks.
-  if (info->last_block >= number) return EarlierConfig{};
-  auto config = ReadSnapshotConfig(*snapshot, store.channel());
-  if (!config) return std::unexpected(config.error());
-  return EarlierConfig{std::move(*config), {}};
+  if (info.last_block >= number) return EarlierConfig{};
+  GRAPEVINE_ASSIGN(auto&& config, ReadSnapshotConfig(*snapshot, store.channel()));
+  return EarlierConfig{std::move(config), {}};
 }
 
 // Returns the configuration of the snapshot that precedes this block, or null if there is no such snapshot.
@@ -80,8 +77,7 @@ base::Error DescribeStoredRefusal(const ledger::BlockStore& store, std::uint64_t
 
 Result<void> CheckStoredConfigs(const ledger::BlockStore& store, const base::Bytes& newest,
                                 const std::optional<SnapshotSource>& snapshot) {
-  const auto trusted_height = ReadTrustedHeight(store.reader());
-  if (!trusted_height) return std::unexpected(trusted_height.error());
+  GRAPEVINE_ASSIGN(const auto& trusted_height, ReadTrustedHeight(store.reader()));
   const std::string noted = store.reader().ReadNote(kCheckedConfigNote).value_or("");
   const msp::Block last(newest);
   Result<void> outcome;
@@ -90,7 +86,7 @@ Result<void> CheckStoredConfigs(const ledger::BlockStore& store, const base::Byt
   ConfigLookup lookup = ConfigLookup::kByName;
   for (msp::Block block = last; block.is_config() && base::ToHex(block.hash()) != noted;) {
     const std::uint64_t number = block.view()->header.number;
-    if (number == 0 || number < *trusted_height) break;
+    if (number == 0 || number < trusted_height) break;
     auto before = ReadConfigBefore(number, lookup, store, snapshot, {&relative, relative == nullptr ? 0U : 1U});
     if (!before && !outcome) return outcome;
     if (!before) return base::Wrap(before.error(), "the configuration before block {} cannot be read", number);
@@ -113,12 +109,10 @@ Result<void> CheckStoredConfigs(const ledger::BlockStore& store, const base::Byt
 Result<ledger::ChainReport> VerifyStoredChain(base::FileSystem& files, const std::string& folder,
                                               const std::string& snapshot_folder) {
   ledger::ChainVerifierConfig config;
-  const auto trusted_height = ReadNotedTrust(files, folder + "/" + kTrustedBlocksNote);
-  if (!trusted_height) return std::unexpected(trusted_height.error());
-  config.trusted_height = trusted_height->value_or(0);
-  const auto start = ledger::ReadChainStart(files, folder);
-  if (!start) return std::unexpected(start.error());
-  const auto first = ReadFirstConfig({.files = &files, .folder = snapshot_folder}, start->first_block);
+  GRAPEVINE_ASSIGN(const auto& trusted_height, ReadNotedTrust(files, folder + "/" + kTrustedBlocksNote));
+  config.trusted_height = trusted_height.value_or(0);
+  GRAPEVINE_ASSIGN(const auto& start, ledger::ReadChainStart(files, folder));
+  const auto first = ReadFirstConfig({.files = &files, .folder = snapshot_folder}, start.first_block);
   if (!first && first.error().code == ErrorCode::kIo) return std::unexpected(first.error());
   config.first_config = first.value_or(nullptr);
   auto report = ledger::VerifyChain(files, folder, config);

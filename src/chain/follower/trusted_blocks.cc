@@ -32,9 +32,8 @@ base::Result<std::uint64_t> HeightOfTrustNote(const ledger::BlockReader& blocks,
 }
 
 base::Result<void> UpdateTrustNote(const ledger::BlockReader& blocks, const char* name, const std::string& text) {
-  const auto note = blocks.ReadNote(name);
-  if (!note) return std::unexpected(note.error());
-  return *note == text ? base::Result<void>() : blocks.WriteNote(name, text);
+  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(name));
+  return note == text ? base::Result<void>() : blocks.WriteNote(name, text);
 }
 
 }  // namespace
@@ -44,10 +43,9 @@ std::string DescribeTrustedBlocks(const ledger::BlockView& last) {
 }
 
 base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks) {
-  const auto note = blocks.ReadNote(kTrustedBlocksNote);
-  if (!note) return std::unexpected(note.error());
-  auto height = HeightOfTrustNote(blocks, *note, DescribeTrustedBlocks);
-  if (note->empty() || !height || *height > 0) return height;
+  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(kTrustedBlocksNote));
+  auto height = HeightOfTrustNote(blocks, note, DescribeTrustedBlocks);
+  if (note.empty() || !height || *height > 0) return height;
   const auto codes = blocks.ReadNote(kTrustedCodesNote);
   return codes ? HeightOfTrustNote(blocks, *codes, DescribeTrustedCodes) : std::unexpected(codes.error());
 }
@@ -55,24 +53,21 @@ base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks)
 base::Result<std::optional<std::uint64_t>> ReadNotedTrust(base::FileSystem& files, const std::string& path) {
   const auto file = files.OpenForRead(path);
   if (!file && file.error().code == base::ErrorCode::kNotFound) return 0;
-  const auto text = file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
-  if (!text) return std::unexpected(text.error());
-  return base::ParseNumber<std::uint64_t>(text->substr(0, text->find(' ')));
+  GRAPEVINE_ASSIGN(const auto& text, file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error()));
+  return base::ParseNumber<std::uint64_t>(text.substr(0, text.find(' ')));
 }
 
 base::Result<void> RenewTrustedBlocks(const ledger::BlockReader& blocks, const ledger::BlockCopies& copies) {
   const auto lock = blocks.sharing().rewriting.Hold();
-  const auto height = ReadTrustedHeight(blocks);
-  if (!height) return std::unexpected(height.error());
-  if (*height == 0) return {};
-  const auto copy = copies.find(*height - 1);
-  const auto last = copy != copies.end() ? base::Result<base::Bytes>(copy->second) : blocks.Read(*height - 1);
+  GRAPEVINE_ASSIGN(const auto& height, ReadTrustedHeight(blocks));
+  if (height == 0) return {};
+  const auto copy = copies.find(height - 1);
+  const auto last = copy != copies.end() ? base::Result<base::Bytes>(copy->second) : blocks.Read(height - 1);
   if (!last && ledger::IsBlockDamage(last.error())) return {};
-  const auto view = last ? ledger::ParseBlock(*last) : std::unexpected(last.error());
-  if (!view) return std::unexpected(view.error());
+  GRAPEVINE_ASSIGN(const auto& view, last ? ledger::ParseBlock(*last) : std::unexpected(last.error()));
   // The record of the codes comes first, because it fits both the stored block and its copy.
-  const auto written = UpdateTrustNote(blocks, kTrustedCodesNote, DescribeTrustedCodes(*view));
-  return written ? UpdateTrustNote(blocks, kTrustedBlocksNote, DescribeTrustedBlocks(*view)) : written;
+  const auto written = UpdateTrustNote(blocks, kTrustedCodesNote, DescribeTrustedCodes(view));
+  return written ? UpdateTrustNote(blocks, kTrustedBlocksNote, DescribeTrustedBlocks(view)) : written;
 }
 
 }  // namespace grapevine::follower

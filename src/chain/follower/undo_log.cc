@@ -28,10 +28,9 @@ void AppendUndoPart(std::string& out, ByteView part) {
 }
 
 Result<base::IndexBatch> ReadUndoRecord(const base::KeyValueIndex& index, const std::string& name) {
-  const auto record = index.Get(name);
-  if (!record) return std::unexpected(record.error());
+  GRAPEVINE_ASSIGN(const auto& record, index.Get(name));
   base::IndexBatch batch;
-  for (ledger::ByteReader reader(*record ? ByteView(**record) : ByteView()); !reader.empty();) {
+  for (ledger::ByteReader reader(record ? ByteView(*record) : ByteView()); !reader.empty();) {
     const auto key = reader.LengthPrefixed();
     const auto existed = reader.Varint();
     const auto value = reader.LengthPrefixed();
@@ -47,9 +46,8 @@ std::uint64_t HeightOfSavepoint(ByteView savepoint) { return state::TakeNumber(s
 
 // Each write is undone atomically, newest first, so a crash leaves a whole state from which this can go on.
 Result<void> UndoLog::Restore(std::uint64_t height) {
-  const auto savepoint = index_->Get(state::kSavepointKey);
-  if (!savepoint) return std::unexpected(savepoint.error());
-  height_ = *savepoint ? HeightOfSavepoint(**savepoint) : 0;
+  GRAPEVINE_ASSIGN(const auto& savepoint, index_->Get(state::kSavepointKey));
+  height_ = savepoint ? HeightOfSavepoint(*savepoint) : 0;
   std::vector<std::string> names;
   auto scanned = index_->Scan(state::kUndoKind, [&](ByteView name, ByteView) {
     names.emplace_back(name);
@@ -64,10 +62,9 @@ Result<void> UndoLog::Restore(std::uint64_t height) {
   }
   for (const std::string& name : names | std::views::reverse) {
     const bool undoes = reached == height && height_ > height;
-    auto batch = undoes ? ReadUndoRecord(*index_, name) : base::IndexBatch();
-    if (!batch) return std::unexpected(batch.error());
-    batch->Delete(name);
-    if (auto written = index_->Write(*batch, false); !written) return written;
+    GRAPEVINE_ASSIGN(auto&& batch, undoes ? ReadUndoRecord(*index_, name) : base::IndexBatch());
+    batch.Delete(name);
+    GRAPEVINE_TRY(index_->Write(batch, false));
     if (undoes) height_ = HeightsOfUndoRecord(name).first;
   }
   return {};
@@ -98,11 +95,10 @@ Result<void> UndoLog::AddRecord(Entry& entry, base::IndexBatch& batch) {
   std::string record;
   ledger::ByteReader keys(entry.keys);
   while (const auto key = keys.LengthPrefixed()) {
-    const auto value = entry.before->Get(*key);
-    if (!value) return std::unexpected(value.error());
+    GRAPEVINE_ASSIGN(const auto& value, entry.before->Get(*key));
     AppendUndoPart(record, *key);
-    ledger::AppendVarint(record, *value ? 1 : 0);
-    AppendUndoPart(record, *value ? ByteView(**value) : ByteView());
+    ledger::AppendVarint(record, value ? 1 : 0);
+    AppendUndoPart(record, value ? ByteView(*value) : ByteView());
   }
   bytes_ += record.size() - std::exchange(entry.bytes, record.size());
   std::string().swap(entry.keys);

@@ -126,9 +126,8 @@ void AppendRecord(std::string& out, const BlockView& block) {
 }
 
 base::Result<BlockHashes> HashesOf(const base::Result<base::Bytes>& block) {
-  const auto view = block ? ParseBlock(*block) : std::unexpected(block.error());
-  if (!view) return std::unexpected(view.error());
-  return BlockHashes{view->header.Hash().ToString(), std::string(view->header.previous_hash)};
+  GRAPEVINE_ASSIGN(const auto& view, block ? ParseBlock(*block) : std::unexpected(block.error()));
+  return BlockHashes{view.header.Hash().ToString(), std::string(view.header.previous_hash)};
 }
 
 DecodedBody DecodeBody(ByteView body) {

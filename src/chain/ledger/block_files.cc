@@ -25,10 +25,9 @@ std::string BlockFilePath(const std::string& folder, std::uint64_t file) {
 }
 
 Result<std::vector<std::uint64_t>> ListPresentBlockFiles(base::FileSystem& files, const std::string& folder) {
-  const auto names = files.List(folder);
-  if (!names) return std::unexpected(names.error());
+  GRAPEVINE_ASSIGN(const auto& names, files.List(folder));
   std::vector<std::uint64_t> numbers;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (!name.starts_with(kNamePrefix) || name == kSealedMark) continue;
     ByteView digits = ByteView(name).substr(kNamePrefix.size());
     if (digits.ends_with(kSealedEnd)) digits.remove_suffix(ByteView(kSealedEnd).size());
@@ -53,9 +52,8 @@ Result<std::vector<std::uint64_t>> ListBlockFiles(base::FileSystem& files, const
 Result<ByteView> RecordReader::Peek(std::uint64_t count) {
   const std::uint64_t skip = offset_ - buffer_offset_;
   if (offset_ < buffer_offset_ || skip > buffer_.size() || buffer_.size() - skip < count) {
-    auto content = file_->ReadAt(offset_, static_cast<std::size_t>(std::max<std::uint64_t>(count, read_bytes_)));
-    if (!content) return std::unexpected(content.error());
-    buffer_ = std::move(*content);
+    GRAPEVINE_ASSIGN(buffer_,
+                     file_->ReadAt(offset_, static_cast<std::size_t>(std::max<std::uint64_t>(count, read_bytes_))));
     buffer_offset_ = offset_;
   }
   return ByteView(buffer_).substr(static_cast<std::size_t>(offset_ - buffer_offset_));
@@ -64,44 +62,42 @@ Result<ByteView> RecordReader::Peek(std::uint64_t count) {
 Result<ReadRecord> RecordReader::Next() {
   ReadRecord result;
   result.offset = offset_;
-  const auto front = Peek(kMaxLengthBytes);
-  if (!front) return std::unexpected(front.error());
-  if (front->empty()) return result;
+  GRAPEVINE_ASSIGN(const auto& front, Peek(kMaxLengthBytes));
+  if (front.empty()) return result;
 
-  ByteReader length_reader(front->substr(0, kMaxLengthBytes));
+  ByteReader length_reader(front.substr(0, kMaxLengthBytes));
   const auto length = length_reader.Varint();
   if (!length) {
-    const bool cut = length_reader.truncated() && front->size() < kMaxLengthBytes;
+    const bool cut = length_reader.truncated() && front.size() < kMaxLengthBytes;
     result.state = cut ? ReadState::kIncomplete : ReadState::kMalformed;
     result.plausible = cut;
     result.part.state = BodyState::kTruncated;
     result.problem = cut ? "the file ends within the length of a record" : "the length of the record does not decode";
     return result;
   }
-  const std::size_t length_size = std::min(front->size(), kMaxLengthBytes) - length_reader.rest().size();
+  const std::size_t length_size = std::min(front.size(), kMaxLengthBytes) - length_reader.rest().size();
   if (*length > max_record_bytes_) {
     result.state = ReadState::kMalformed;
     result.problem = fmt::format("a record of {} bytes is larger than the limit of {}", *length, max_record_bytes_);
     return result;
   }
-  const auto available = Peek(length_size + *length);
-  if (!available) return std::unexpected(available.error());
-  if (available->size() < length_size + *length) {
+  GRAPEVINE_ASSIGN(const auto& available, Peek(length_size + *length));
+  if (available.size() < length_size + *length) {
     result.state = ReadState::kIncomplete;
-    result.part = DecodeBody(available->substr(length_size));
+    result.part = DecodeBody(available.substr(length_size));
     result.plausible = result.part.state == BodyState::kTruncated;
     result.problem = fmt::format("the file ends {} bytes before the end of a record of {} bytes",
-                                 length_size + *length - available->size(), length_size + *length);
+                                 length_size + *length - available.size(), length_size + *length);
     return result;
   }
-  DecodedBody decoded = DecodeBody(available->substr(length_size, static_cast<std::size_t>(*length)));
+  DecodedBody decoded = DecodeBody(available.substr(length_size, static_cast<std::size_t>(*length)));
   if (decoded.state != BodyState::kComplete) {
     result.state = ReadState::kMalformed;
     result.problem = decoded.problem;
     return result;
   }
   result.state = ReadState::kRecord;
-  result.record = available->substr(0, static_cast<std::size_t>(length_size + *length));
+  result.record = available.substr(0, static_cast<std::size_t>(length_size + *length));
   result.block = std::move(decoded.block);
   offset_ += result.record.size();
   return result;

@@ -58,11 +58,10 @@ std::optional<T> DecodeLocated(ByteView value, const Decode& decode, bool& is_ma
 
 template <typename T, typename Decode>
 Result<std::optional<T>> FindLocated(base::KeyValueIndex& index, const std::string& key, const Decode& decode) {
-  const auto value = index.Get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& value, index.Get(key));
+  if (!value) return std::nullopt;
   bool is_malformed = false;
-  auto found = DecodeLocated<T>(**value, decode, is_malformed);
+  auto found = DecodeLocated<T>(*value, decode, is_malformed);
   if (is_malformed) return Corrupt(key);
   return found;
 }
@@ -104,27 +103,25 @@ std::optional<std::uint64_t> TakeOrderPreserving(ByteView& in) {
 }
 
 Result<void> BlockIndex::CheckFormat() {
-  const auto format = index_.Get(kFormatKey);
-  if (!format) return std::unexpected(format.error());
-  if (!*format) {
+  GRAPEVINE_ASSIGN(const auto& format, index_.Get(kFormatKey));
+  if (!format) {
     base::IndexBatch batch;
     batch.Put(kFormatKey, std::string(kFormat));
     return index_.Write(batch, true);
   }
-  if (**format == kFormat) return {};
+  if (*format == kFormat) return {};
   return Fail(
       ErrorCode::kInvalid,
       "the block index has format '{}', this program writes '{}': choose another folder, or delete the index to "
       "have it rebuilt from the block files",
-      **format, kFormat);
+      *format, kFormat);
 }
 
 Result<std::optional<BlockFilesInfo>> BlockIndex::FilesInfo() const {
   const std::string key = Key(kFilesInfoKey);
-  const auto value = index_.Get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  ByteReader reader(**value);
+  GRAPEVINE_ASSIGN(const auto& value, index_.Get(key));
+  if (!value) return std::nullopt;
+  ByteReader reader(*value);
   const auto file = reader.Varint();
   const auto size = reader.Varint();
   const auto last = reader.Varint();
@@ -138,10 +135,9 @@ Result<std::optional<std::uint64_t>> BlockIndex::LastIndexed() const { return Fi
 Result<std::optional<std::uint64_t>> BlockIndex::RebuiltTo() const { return FindNumber(Key(kRebuiltToKey)); }
 
 Result<std::optional<std::uint64_t>> BlockIndex::FindNumber(const std::string& key) const {
-  const auto value = index_.Get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  const auto number = ByteReader(**value).Varint();
+  GRAPEVINE_ASSIGN(const auto& value, index_.Get(key));
+  if (!value) return std::nullopt;
+  const auto number = ByteReader(*value).Varint();
   if (!number) return Corrupt(key);
   return *number;
 }
@@ -191,9 +187,8 @@ Result<std::vector<BlockEntry>> BlockIndex::FindAdjacentEntries(std::uint64_t fi
     return bytes < max_bytes && first + entries.size() <= last;
   };
   if (first == last) {  // A look-up costs less than a scan.
-    auto entry = FindEntry(first);
-    if (!entry) return std::unexpected(entry.error());
-    add(std::move(*entry));
+    GRAPEVINE_ASSIGN(auto&& entry, FindEntry(first));
+    add(std::move(entry));
     return entries;
   }
   const std::string prefix = prefix_ + kNumberKind;
@@ -226,14 +221,12 @@ std::string BlockIndex::IdKey(ByteView transaction, std::uint64_t block, std::ui
 Result<std::string> BlockIndex::FindCodes(const BlockView& block) const {
   std::string codes;
   for (const ByteView transaction : block.transactions) {
-    const auto extent = FindExtent(block.header.number, codes.size());
-    if (!extent) return std::unexpected(extent.error());
-    const auto value = index_.Get(IdKey(transaction, block.header.number, codes.size()));
-    if (!value) return std::unexpected(value.error());
-    if (!*value || !*extent || (*extent)->size != VarintSize(transaction.size()) + transaction.size()) {
+    GRAPEVINE_ASSIGN(const auto& extent, FindExtent(block.header.number, codes.size()));
+    GRAPEVINE_ASSIGN(const auto& value, index_.Get(IdKey(transaction, block.header.number, codes.size())));
+    if (!value || !extent || extent->size != VarintSize(transaction.size()) + transaction.size()) {
       return Fail(ErrorCode::kInvalid, "block {} had another transaction {}", block.header.number, codes.size());
     }
-    codes.push_back(static_cast<char>(VarintField(**value, 3)));
+    codes.push_back(static_cast<char>(VarintField(*value, 3)));
   }
   return codes;
 }

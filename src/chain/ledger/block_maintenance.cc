@@ -51,24 +51,22 @@ Result<BlockMaintenance::Scrubbed> BlockMaintenance::Scrub(std::uint64_t first, 
     if (!read && !IsBlockDamage(read.error())) return std::unexpected(read.error());
   }
   if (batch.changes.empty()) return scrubbed;
-  if (auto written = store_.block_index_.Write(batch, false); !written) return std::unexpected(written.error());
+  GRAPEVINE_TRY(store_.block_index_.Write(batch, false));
   return scrubbed;
 }
 
 Result<void> BlockMaintenance::FindLostFiles() {
   auto present = ListPresentBlockFiles(store_.files_, store_.config_.folder);
-  const auto size = present ? store_.file_->Size() : std::unexpected(present.error());
-  if (!size) return std::unexpected(size.error());
+  GRAPEVINE_ASSIGN(const auto& size, present ? store_.file_->Size() : std::unexpected(present.error()));
   const BlockFilesInfo& info = store_.files_state_.info;
-  if (*size < info.latest_file_size) std::erase(*present, info.latest_file);
+  if (size < info.latest_file_size) std::erase(*present, info.latest_file);
   for (std::uint64_t file = 0; file <= info.latest_file; ++file) {
     if (std::ranges::binary_search(*present, file)) continue;
     std::uint64_t first = store_.first_block();
     for (std::uint64_t end = store_.height(); first < end;) {
       const std::uint64_t middle = first + (end - first) / 2;
-      const auto entry = reader_.FindEntry(middle);
-      if (!entry) return std::unexpected(entry.error());
-      if (entry->location.file < file) {
+      GRAPEVINE_ASSIGN(const auto& entry, reader_.FindEntry(middle));
+      if (entry.location.file < file) {
         first = middle + 1;
       } else {
         end = middle;
@@ -92,9 +90,8 @@ Result<void> BlockMaintenance::RestoreChainStart() {
   const auto first = records.Next();
   if (!first) return unless_read_error(first.error());
   if (first->state != ReadState::kRecord) return {};
-  const auto known = reader_.index().FindBlock(first->block.header.Hash().view());
-  if (!known) return std::unexpected(known.error());
-  if (*known != RecordLocation()) return {};
+  GRAPEVINE_ASSIGN(const auto& known, reader_.index().FindBlock(first->block.header.Hash().view()));
+  if (known != RecordLocation()) return {};
   const ChainStart start{first->block.header.number, std::string(first->block.header.previous_hash)};
   const auto stored = ReadChainStart(store_.files_, folder);
   if (!stored && stored.error().code == ErrorCode::kIo) return std::unexpected(stored.error());
@@ -119,7 +116,7 @@ Result<FileDamage> BlockMaintenance::Inspect(std::uint64_t number) {
   const std::uint64_t height = store_.height();
   appending.unlock();
   const auto rewriting = reader_.sharing().rewriting.Hold();
-  if (auto finished = FinishReplacement(); !finished) return std::unexpected(finished.error());
+  GRAPEVINE_TRY(FinishReplacement());
   auto damage = FindFileOf(number, height);
   if (!damage) return damage;
   for (std::uint64_t block = damage->first; block < damage->end; ++block) {
@@ -140,62 +137,55 @@ Result<FileDamage> BlockMaintenance::Inspect(std::uint64_t number) {
 // The index has a header's hash only if that header has continued the chain. So a copy can be checked even if its
 // neighbours are damaged too.
 Result<CheckedCopy> BlockMaintenance::CheckCopy(std::uint64_t number, const base::Bytes& copy) const {
-  auto block = ParseBlock(copy);
-  if (!block) return std::unexpected(block.error());
-  if (auto whole = CheckLink(*block, number, block->header.previous_hash); !whole) {
-    return std::unexpected(whole.error());
-  }
-  const auto known = reader_.index().FindBlock(block->header.Hash().view());
-  const auto entry = known ? reader_.FindEntry(number) : std::unexpected(known.error());
-  if (!entry) return std::unexpected(entry.error());
-  if (*known != entry->location) return Fail(ErrorCode::kInvalid, "block {} belongs to another chain", number);
-  const auto codes = reader_.index().FindCodes(*block);
-  if (!codes) return std::unexpected(codes.error());
+  GRAPEVINE_ASSIGN(auto&& block, ParseBlock(copy));
+  GRAPEVINE_TRY(CheckLink(block, number, block.header.previous_hash));
+  const auto known = reader_.index().FindBlock(block.header.Hash().view());
+  GRAPEVINE_ASSIGN(const auto& entry, known ? reader_.FindEntry(number) : std::unexpected(known.error()));
+  if (*known != entry.location) return Fail(ErrorCode::kInvalid, "block {} belongs to another chain", number);
+  GRAPEVINE_ASSIGN(const auto& codes, reader_.index().FindCodes(block));
 
-  const auto is_original = [&](const BlockView& candidate) { return ChecksumsOf(candidate).block == entry->checksum; };
-  const auto body = WithStoredMetadata(store_.files_, store_.config_.folder, *entry, *block);
+  const auto is_original = [&](const BlockView& candidate) { return ChecksumsOf(candidate).block == entry.checksum; };
+  const auto body = WithStoredMetadata(store_.files_, store_.config_.folder, entry, block);
   const DecodedBody stored = body ? DecodeBody(*body) : DecodedBody();
   if (stored.state == BodyState::kComplete && is_original(stored.block)) {
     return CheckedCopy{base::Bytes(SerializeBlock(stored.block)), true};
   }
-  if (block->metadata.size() <= kTransactionsFilterSlot) block->metadata.resize(kTransactionsFilterSlot + 1);
-  block->metadata[kTransactionsFilterSlot] = *codes;
-  if (block->metadata.size() > kCommitHashSlot && !is_original(*block)) {
-    block->metadata.resize(kCommitHashSlot + 1);
-    block->metadata[kCommitHashSlot] = {};
+  if (block.metadata.size() <= kTransactionsFilterSlot) block.metadata.resize(kTransactionsFilterSlot + 1);
+  block.metadata[kTransactionsFilterSlot] = codes;
+  if (block.metadata.size() > kCommitHashSlot && !is_original(block)) {
+    block.metadata.resize(kCommitHashSlot + 1);
+    block.metadata[kCommitHashSlot] = {};
   }
-  if (!body && !is_original(*block)) return std::unexpected(body.error());
-  if (RecordSize(*block) > store_.config_.limits.max_record_bytes) {
+  if (!body && !is_original(block)) return std::unexpected(body.error());
+  if (RecordSize(block) > store_.config_.limits.max_record_bytes) {
     return Fail(ErrorCode::kInvalid, "block {} is too large", number);
   }
-  return CheckedCopy{base::Bytes(SerializeBlock(*block)), is_original(*block)};
+  return CheckedCopy{base::Bytes(SerializeBlock(block)), is_original(block)};
 }
 
 // Returns the size of the draft. Each orderer signs for itself, so a copy may have another size and move later records.
 Result<std::uint64_t> BlockMaintenance::WriteDraft(const FileDamage& range, const BlockCopies& copies,
                                                    base::IndexBatch& batch) {
-  const auto file = store_.files_.OpenForAppend(draft_path());
-  if (!file) return std::unexpected(file.error());
+  GRAPEVINE_ASSIGN(const auto& file, store_.files_.OpenForAppend(draft_path()));
   RecordLocation at{range.file, 0};
   for (std::uint64_t number = range.first; number < range.end; ++number) {
     std::string record;
     Result<void> done;
     if (const auto copy = copies.find(number); copy != copies.end()) {
-      const auto block = ParseBlock(copy->second);
-      if (!block) return std::unexpected(block.error());
-      AppendRecord(record, *block);
-      store_.block_index_.AddBlock(batch, *block, at);
+      GRAPEVINE_ASSIGN(const auto& block, ParseBlock(copy->second));
+      AppendRecord(record, block);
+      store_.block_index_.AddBlock(batch, block, at);
     } else {
       done = reader_.Visit(number, [&](const BlockView& block, const BlockEntry& entry) {
         AppendRecord(record, block);
         if (entry.location != at) store_.block_index_.AddBlock(batch, block, at);
       });
     }
-    if (done) done = (*file)->Append(record);
+    if (done) done = file->Append(record);
     if (!done) return std::unexpected(done.error());
     at.offset += record.size();
   }
-  auto synced = (*file)->Sync();
+  auto synced = file->Sync();
   if (synced) synced = store_.files_.SyncFolder(store_.config_.folder);
   if (!synced) return std::unexpected(synced.error());
   return at.offset;
@@ -212,52 +202,48 @@ Result<void> BlockMaintenance::Replace(const BlockCopies& copies) {
   store_.needs_recovery_ = needed_recovery;
   const auto rewriting = sharing.rewriting.Hold();
   if (done) done = FinishReplacement();
-  const auto range = done ? FindFileOf(copies.begin()->first, store_.height()) : std::unexpected(done.error());
-  if (!range) return std::unexpected(range.error());
+  GRAPEVINE_ASSIGN(const auto& range,
+                   done ? FindFileOf(copies.begin()->first, store_.height()) : std::unexpected(done.error()));
   base::IndexBatch batch;
-  const auto size = WriteDraft(*range, copies, batch);
+  const auto size = WriteDraft(range, copies, batch);
   if (!size) {
     static_cast<void>(store_.files_.Remove(draft_path()));  // The disk may be full.
     return std::unexpected(size.error());
   }
   BlockFilesInfo info = store_.files_state_.info;
-  if (range->file == info.latest_file) info.latest_file_size = *size;
+  if (range.file == info.latest_file) info.latest_file_size = *size;
   store_.block_index_.SetInfo(batch, info);
-  store_.block_index_.SetRepairedFile(batch, range->file);
+  store_.block_index_.SetRepairedFile(batch, range.file);
 
   const auto replacing = sharing.replacing.Hold();
   store_.needs_recovery_ = true;
   done = store_.block_index_.Write(batch, true);
-  if (done) done = MoveDraft(range->file);
+  if (done) done = MoveDraft(range.file);
   if (done) done = store_.OpenCurrentFile();
   if (!done) return done;
   store_.files_state_.info = info;
   store_.needs_recovery_ = needed_recovery;
-  for (std::uint64_t number = range->first; number < range->end; ++number) sharing.damaged.Remove(number);
+  for (std::uint64_t number = range.first; number < range.end; ++number) sharing.damaged.Remove(number);
   return {};
 }
 
 Result<void> BlockMaintenance::FinishReplacement() {
-  const auto has_draft = FileExists(store_.files_, draft_path());
-  if (!has_draft) return std::unexpected(has_draft.error());
+  GRAPEVINE_ASSIGN(const auto& has_draft, FileExists(store_.files_, draft_path()));
   // A batch that has failed may or may not be durable, until a later one is synced.
-  if (auto synced = *has_draft ? store_.block_index_.Write({}, true) : Result<void>(); !synced) return synced;
-  const auto file = store_.block_index_.RepairedFile();
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return *has_draft ? store_.files_.Remove(draft_path()) : Result<void>();
+  GRAPEVINE_TRY(has_draft ? store_.block_index_.Write({}, true) : Result<void>());
+  GRAPEVINE_ASSIGN(const auto& file, store_.block_index_.RepairedFile());
+  if (!file) return has_draft ? store_.files_.Remove(draft_path()) : Result<void>();
   const auto replacing = reader_.sharing().replacing.Hold();
-  return MoveDraft(**file);
+  return MoveDraft(*file);
 }
 
 Result<void> BlockMaintenance::MoveDraft(std::uint64_t file) {
   const std::string path = BlockFilePath(store_.config_.folder, file);
-  const auto has_draft = FileExists(store_.files_, draft_path());
-  if (!has_draft) return std::unexpected(has_draft.error());
-  auto done = *has_draft ? store_.files_.Rename(draft_path(), path) : Result<void>();
+  GRAPEVINE_ASSIGN(const auto& has_draft, FileExists(store_.files_, draft_path()));
+  auto done = has_draft ? store_.files_.Rename(draft_path(), path) : Result<void>();
   if (done) done = store_.files_.SyncFolder(store_.config_.folder);
-  const auto is_plain = FileExists(store_.files_, path);
-  if (!is_plain) return std::unexpected(is_plain.error());
-  if (done && *is_plain) done = RemoveFileIfPresent(store_.files_, path + kSealedEnd);
+  GRAPEVINE_ASSIGN(const auto& is_plain, FileExists(store_.files_, path));
+  if (done && is_plain) done = RemoveFileIfPresent(store_.files_, path + kSealedEnd);
   base::IndexBatch batch;
   store_.block_index_.SetRepairedFile(batch, std::nullopt);
   return done ? store_.block_index_.Write(batch, true) : done;
@@ -265,7 +251,7 @@ Result<void> BlockMaintenance::MoveDraft(std::uint64_t file) {
 
 Result<bool> BlockMaintenance::SealNext() {
   const auto lock = reader_.sharing().rewriting.Hold();
-  if (auto finished = FinishReplacement(); !finished) return std::unexpected(finished.error());
+  GRAPEVINE_TRY(FinishReplacement());
   return SealNextBlockFile(store_.files_, store_.config_.folder, reader_.sharing().newest_file);
 }
 

@@ -46,21 +46,18 @@ Result<Bytes> BlockReader::Read(std::uint64_t number) const {
 Result<std::uint64_t> BlockReader::FindNumber(base::ByteView header_hash) const {
   const auto number = index_.FindBlockNumber(header_hash);
   if (number && *number) return **number;
-  const auto location = index_.FindBlock(header_hash);
-  if (!location) return std::unexpected(location.error());
-  if (!*location) {
+  GRAPEVINE_ASSIGN(const auto& location, index_.FindBlock(header_hash));
+  if (!location) {
     return Fail(ErrorCode::kNotFound, "no block with hash '{}' is in '{}'", base::ToHex(header_hash), folder_);
   }
-  auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, (*location)->file));
-  if (!file) return std::unexpected(file.error());
-  RecordReader reader(std::move(*file), (*location)->offset, max_record_bytes_, RecordReader::kSingleBytes);
-  const auto record = reader.Next();
-  if (!record) return std::unexpected(record.error());
-  if (record->state != ReadState::kRecord || record->block.header.Hash().view() != header_hash) {
+  GRAPEVINE_ASSIGN(auto&& file, OpenSettledBlockFile(*files_, BlockFilePath(folder_, location->file)));
+  RecordReader reader(std::move(file), location->offset, max_record_bytes_, RecordReader::kSingleBytes);
+  GRAPEVINE_ASSIGN(const auto& record, reader.Next());
+  if (record.state != ReadState::kRecord || record.block.header.Hash().view() != header_hash) {
     return WithCause(base::ErrorCause::kBlockDamage,
                      Fail(ErrorCode::kCorrupt, "the block with hash '{}' {}", base::ToHex(header_hash), kDamageText));
   }
-  return record->block.header.number;
+  return record.block.header.number;
 }
 
 Result<Bytes> BlockReader::ReadByHash(base::ByteView header_hash) const {
@@ -72,23 +69,20 @@ Result<Bytes> BlockReader::ReadByHash(base::ByteView header_hash) const {
 }
 
 Result<TransactionLocation> BlockReader::FindTransaction(base::ByteView id, std::uint64_t height) const {
-  const auto found = index_.FindTransaction(id, height);
-  if (!found) return std::unexpected(found.error());
-  if (!*found) return Fail(ErrorCode::kNotFound, "no transaction '{}' is in '{}'", id, folder_);
-  return **found;
+  GRAPEVINE_ASSIGN(const auto& found, index_.FindTransaction(id, height));
+  if (!found) return Fail(ErrorCode::kNotFound, "no transaction '{}' is in '{}'", id, folder_);
+  return *found;
 }
 
 Result<Bytes> BlockReader::ReadByTransactionId(base::ByteView id, std::uint64_t height) const {
-  const auto found = FindTransaction(id, height);
-  if (!found) return std::unexpected(found.error());
-  return Read(found->block);
+  GRAPEVINE_ASSIGN(const auto& found, FindTransaction(id, height));
+  return Read(found.block);
 }
 
 Result<Bytes> BlockReader::ReadTransaction(std::uint64_t block, std::uint64_t index) const {
-  const auto extent = index_.FindExtent(block, index);
-  if (!extent) return std::unexpected(extent.error());
-  if (!*extent) return Fail(ErrorCode::kNotFound, "transaction {} of block {} is not in '{}'", index, block, folder_);
-  const auto& [begin, size, checksum] = **extent;
+  GRAPEVINE_ASSIGN(const auto& extent, index_.FindExtent(block, index));
+  if (!extent) return Fail(ErrorCode::kNotFound, "transaction {} of block {} is not in '{}'", index, block, folder_);
+  const auto& [begin, size, checksum] = *extent;
   if (const auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, begin.file)); file && checksum) {
     const Bytes bytes((*file)->ReadAt(begin.offset, std::min(size, max_record_bytes_)).value_or(""));
     const auto envelope = ByteReader(bytes).LengthPrefixed();
@@ -104,9 +98,8 @@ Result<Bytes> BlockReader::ReadTransaction(std::uint64_t block, std::uint64_t in
 
 // The record's checksum covers the whole block, so the header is checked by finding its hash in the index.
 Result<BlockHashes> BlockReader::ReadHashes(std::uint64_t number) const {
-  const auto entry = FindEntry(number);
-  if (!entry) return std::unexpected(entry.error());
-  const RecordLocation at = entry->location;
+  GRAPEVINE_ASSIGN(const auto& entry, FindEntry(number));
+  const RecordLocation at = entry.location;
   const auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, at.file));
   const std::string beginning = file ? (*file)->ReadAt(at.offset, kRecordHeaderBytes).value_or("") : "";
   ByteReader record(beginning);
@@ -132,10 +125,9 @@ Result<void> BlockReader::WriteNote(const std::string& name, base::ByteView text
 }
 
 Result<BlockEntry> BlockReader::FindEntry(std::uint64_t number) const {
-  auto entry = index_.FindEntry(number);
-  if (!entry) return std::unexpected(entry.error());
-  if (!*entry) return Fail(ErrorCode::kNotFound, "block {} is not in '{}'", number, folder_);
-  return std::move(**entry);
+  GRAPEVINE_ASSIGN(auto&& entry, index_.FindEntry(number));
+  if (!entry) return Fail(ErrorCode::kNotFound, "block {} is not in '{}'", number, folder_);
+  return std::move(*entry);
 }
 
 Result<void> BlockReader::Visit(std::uint64_t number, const Visitor& visit) const {
@@ -155,9 +147,8 @@ Result<void> BlockReader::Visit(std::uint64_t number, const Visitor& visit) cons
 }
 
 Result<void> BlockReader::VisitOnce(std::uint64_t number, const Visitor& visit) const {
-  const auto entry = FindEntry(number);
-  if (!entry) return std::unexpected(entry.error());
-  const RecordLocation at = entry->location;
+  GRAPEVINE_ASSIGN(const auto& entry, FindEntry(number));
+  const RecordLocation at = entry.location;
   const auto damaged = [&](base::ByteView problem) {
     return WithCause(base::ErrorCause::kBlockDamage,
                      Fail(ErrorCode::kCorrupt, "block {} {} (block file {}, offset {}): {}", number, kDamageText,
@@ -165,23 +156,22 @@ Result<void> BlockReader::VisitOnce(std::uint64_t number, const Visitor& visit) 
   };
   auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, at.file));
   if (!file) return file.error().code == ErrorCode::kIo ? std::unexpected(file.error()) : damaged(file.error().message);
-  const std::uint64_t limit = entry->checksum ? std::min(entry->body_bytes, max_record_bytes_) : max_record_bytes_;
+  const std::uint64_t limit = entry.checksum ? std::min(entry.body_bytes, max_record_bytes_) : max_record_bytes_;
   RecordReader reader(std::move(*file), at.offset, limit,
-                      entry->checksum ? VarintSize(limit) + limit : RecordReader::kSingleBytes);
+                      entry.checksum ? VarintSize(limit) + limit : RecordReader::kSingleBytes);
   const auto record = reader.Next();
   // The repair reads an unreadable block again, and replaces it only by the same bytes (BlockMaintenance::CheckCopy).
   if (!record) return damaged(record.error().message);
   const BlockView& block = record->block;
   if (record->state != ReadState::kRecord || block.header.number != number)
     return damaged("its record does not decode");
-  if (entry->checksum) {
-    if (ChecksumsOf(block).block != entry->checksum) return damaged("its checksum is wrong");
+  if (entry.checksum) {
+    if (ChecksumsOf(block).block != entry.checksum) return damaged("its checksum is wrong");
   } else {
-    const auto known = index_.FindBlock(block.header.Hash().view());
-    if (!known) return std::unexpected(known.error());
-    if (*known != at || block.DataHash().view() != block.header.data_hash) return damaged("its hashes are wrong");
+    GRAPEVINE_ASSIGN(const auto& known, index_.FindBlock(block.header.Hash().view()));
+    if (known != at || block.DataHash().view() != block.header.data_hash) return damaged("its hashes are wrong");
   }
-  visit(block, *entry);
+  visit(block, entry);
   return {};
 }
 

@@ -35,7 +35,7 @@ class Recovery {
       if (!recorded_ && result.error().code == ErrorCode::kCorrupt) static_cast<void>(WriteEntries());
       return std::unexpected(result.error());
     }
-    if (auto result = Finish(); !result) return std::unexpected(result.error());
+    GRAPEVINE_TRY(Finish());
     return std::move(out_);
   }
 
@@ -43,30 +43,24 @@ class Recovery {
   std::string Path(std::uint64_t file) const { return BlockFilePath(folder_, file); }
 
   Result<std::unique_ptr<RecordReader>> OpenReader(RecordLocation location) const {
-    auto file = OpenBlockFile(files_, Path(location.file));
-    if (!file) return std::unexpected(file.error());
-    return std::make_unique<RecordReader>(std::move(*file), location.offset, limits_.max_record_bytes);
+    GRAPEVINE_ASSIGN(auto&& file, OpenBlockFile(files_, Path(location.file)));
+    return std::make_unique<RecordReader>(std::move(file), location.offset, limits_.max_record_bytes);
   }
 
   Result<std::uint64_t> SizeOf(std::uint64_t file) const {
-    const auto opened = OpenBlockFile(files_, Path(file));
-    if (!opened) return std::unexpected(opened.error());
-    return (*opened)->Size();
+    GRAPEVINE_ASSIGN(const auto& opened, OpenBlockFile(files_, Path(file)));
+    return opened->Size();
   }
 
   Result<void> LoadInfo(bool is_repairable) {
-    auto numbers = ListPresentBlockFiles(files_, folder_);
-    if (!numbers) return std::unexpected(numbers.error());
-    numbers_ = std::move(*numbers);
-    auto recorded = index_.FilesInfo();
-    if (!recorded) return std::unexpected(recorded.error());
-    recorded_ = *recorded;
+    GRAPEVINE_ASSIGN(numbers_, ListPresentBlockFiles(files_, folder_));
+    GRAPEVINE_ASSIGN(recorded_, index_.FilesInfo());
     if (is_repairable && recorded_ && !recorded_->no_blocks) {
       auto last = index_.FindEntry(recorded_->last_block);
       if (!last) return std::unexpected(last.error());
       if (*last && (*last)->checksum) last_entry_ = std::move(*last);
     } else if (recorded_ && !is_repairable) {
-      if (auto whole = ListBlockFiles(files_, folder_); !whole) return std::unexpected(whole.error());
+      GRAPEVINE_TRY(ListBlockFiles(files_, folder_));
     }
     return {};
   }
@@ -89,9 +83,7 @@ class Recovery {
     std::uint64_t size = 0;
     const bool exists = std::ranges::binary_search(numbers_, recorded_->latest_file);
     if (exists) {
-      const auto found = SizeOf(recorded_->latest_file);
-      if (!found) return std::unexpected(found.error());
-      size = *found;
+      GRAPEVINE_ASSIGN(size, SizeOf(recorded_->latest_file));
     }
     if (exists && size >= recorded_->latest_file_size) return {};
     return Fail(ErrorCode::kCorrupt,
@@ -110,7 +102,7 @@ class Recovery {
     }
     auto file = files_.OpenForAppend(Path(0));
     if (!file) return std::unexpected(file.error());
-    if (auto synced = files_.SyncFolder(folder_); !synced) return synced;
+    GRAPEVINE_TRY(files_.SyncFolder(folder_));
     numbers_.push_back(0);
     // The index starts to track what is durable now, before the first record is written.
     recorded_ = BlockFilesInfo{};
@@ -129,38 +121,31 @@ class Recovery {
     expected_ = start_.first_block;
     previous_hash_ = start_.previous_hash;
     if (recorded_ && recorded_->no_blocks) return {};
-    const auto last = recorded_ ? index_.LastIndexed() : index_.RebuiltTo();
-    if (!last) return std::unexpected(last.error());
-    if (!*last || **last < start_.first_block) return {};
+    GRAPEVINE_ASSIGN(const auto& last, recorded_ ? index_.LastIndexed() : index_.RebuiltTo());
+    if (!last || *last < start_.first_block) return {};
     // An index that was being rebuilt is continued, unless the files have changed since.
-    if (!recorded_ && !HashOf(**last)) return {};
-    const auto location = index_.FindBlock(**last);
-    if (!location) return std::unexpected(location.error());
-    if (!*location || (*location)->file < numbers_.front() || (*location)->file > numbers_.back()) return {};
-    if (**last > start_.first_block) {
-      expected_ = **last - 1;
-      auto hash = HashOf(**last - 1);
-      if (!hash) return std::unexpected(hash.error());
-      previous_hash_ = std::move(*hash);
+    if (!recorded_ && !HashOf(*last)) return {};
+    GRAPEVINE_ASSIGN(const auto& location, index_.FindBlock(*last));
+    if (!location || location->file < numbers_.front() || location->file > numbers_.back()) return {};
+    if (*last > start_.first_block) {
+      expected_ = *last - 1;
+      GRAPEVINE_ASSIGN(previous_hash_, HashOf(*last - 1));
     }
-    scan_from_ = **location;
-    expected_ = **last;
-    indexed_until_ = **last + 1;
+    scan_from_ = *location;
+    expected_ = *last;
+    indexed_until_ = *last + 1;
     return {};
   }
 
   Result<std::string> HashOf(std::uint64_t number) const {
-    const auto location = index_.FindBlock(number);
-    if (!location) return std::unexpected(location.error());
-    const RecordLocation at = location->value_or(RecordLocation{});
-    const auto reader = OpenReader(at);
-    if (!reader) return std::unexpected(reader.error());
-    const auto record = (*reader)->Next();
-    if (!record) return std::unexpected(record.error());
-    if (!*location || record->state != ReadState::kRecord || record->block.header.number != number) {
+    GRAPEVINE_ASSIGN(const auto& location, index_.FindBlock(number));
+    const RecordLocation at = location.value_or(RecordLocation{});
+    GRAPEVINE_ASSIGN(const auto& reader, OpenReader(at));
+    GRAPEVINE_ASSIGN(const auto& record, reader->Next());
+    if (!location || record.state != ReadState::kRecord || record.block.header.number != number) {
       return Corrupt(at, fmt::format("block {} is not where the index says", number));
     }
-    return record->block.header.Hash().ToString();
+    return record.block.header.Hash().ToString();
   }
 
   Result<void> Scan() {
@@ -168,25 +153,23 @@ class Recovery {
       if (file < scan_from_.file) continue;
       if (file > scan_from_.file && file != end_.file + 1) return HandleGap();
       const RecordLocation from{file, file == scan_from_.file ? scan_from_.offset : 0};
-      const auto reader = OpenReader(from);
-      if (!reader) return std::unexpected(reader.error());
+      GRAPEVINE_ASSIGN(const auto& reader, OpenReader(from));
       end_ = from;
       while (true) {
         if (stop_asked_ && (!last_entry_ || expected_ > indexed_until_) && stop_asked_()) {
           static_cast<void>(WriteEntries());  // without them the next recovery only takes longer
           return Fail(ErrorCode::kCancelled, "'{}' is not opened: it was given up", folder_);
         }
-        const auto record = (*reader)->Next();
-        if (!record) return std::unexpected(record.error());
-        if (record->state == ReadState::kEnd) break;
-        std::string problem = record->problem;
-        if (record->state == ReadState::kRecord) {
-          const auto link = CheckLink(record->block, expected_, previous_hash_);
+        GRAPEVINE_ASSIGN(const auto& record, reader->Next());
+        if (record.state == ReadState::kEnd) break;
+        std::string problem = record.problem;
+        if (record.state == ReadState::kRecord) {
+          const auto link = CheckLink(record.block, expected_, previous_hash_);
           if (!link) problem = link.error().message;
         }
-        if (!problem.empty()) return HandleBad(*record, problem);
-        if (auto accepted = Accept(record->block); !accepted) return accepted;
-        end_.offset = (*reader)->offset();
+        if (!problem.empty()) return HandleBad(record, problem);
+        GRAPEVINE_TRY(Accept(record.block));
+        end_.offset = reader->offset();
       }
     }
     return {};
@@ -211,12 +194,11 @@ class Recovery {
 
   // The record at end_ is incomplete or wrong. Decides whether it may be cut off.
   Result<void> HandleBad(const ReadRecord& record, const std::string& problem) {
-    const auto size = SizeOf(end_.file);
-    if (!size) return std::unexpected(size.error());
+    GRAPEVINE_ASSIGN(const auto& size, SizeOf(end_.file));
     const bool in_last_file = end_.file == numbers_.back();
     // A complete record is the last one only if nothing follows it.
     const bool at_the_end =
-        in_last_file && (record.state != ReadState::kRecord || record.offset + record.record.size() == *size);
+        in_last_file && (record.state != ReadState::kRecord || record.offset + record.record.size() == size);
     bool may_cut = false;
     if (!recorded_) {
       // Only a record that was cut off or is wrong as the very last: everything else may have blocks behind it.
@@ -224,25 +206,22 @@ class Recovery {
                                (record.state == ReadState::kIncomplete && record.plausible && Continues(record.part)));
     } else if (end_ < RecordLocation{recorded_->latest_file, recorded_->latest_file_size}) {
       may_cut = at_the_end && !recorded_->no_blocks && expected_ == recorded_->last_block &&
-                end_.file == recorded_->latest_file && *size == recorded_->latest_file_size;
+                end_.file == recorded_->latest_file && size == recorded_->latest_file_size;
       out_.report.dropped_last = may_cut;
     } else {
-      const auto fits = FitsIndex(record);
-      if (!fits) return std::unexpected(fits.error());
-      may_cut = *fits;
+      GRAPEVINE_ASSIGN(may_cut, FitsIndex(record));
     }
     if (!may_cut) return Corrupt(end_, problem);
     out_.report.cut_reason = fmt::format("'{}', offset {}: {}", Path(end_.file), end_.offset, problem);
-    return Cut(*size, in_last_file && record.state == ReadState::kIncomplete && record.plausible);
+    return Cut(size, in_last_file && record.state == ReadState::kIncomplete && record.plausible);
   }
 
   // The file after end_ is missing, and the index does not know its blocks.
   Result<void> HandleGap() {
     if (!recorded_ || end_.file < recorded_->latest_file) return Corrupt({end_.file + 1, 0}, "the file is missing");
-    const auto size = SizeOf(end_.file);
-    if (!size) return std::unexpected(size.error());
+    GRAPEVINE_ASSIGN(const auto& size, SizeOf(end_.file));
     out_.report.cut_reason = fmt::format("'{}' is missing", Path(end_.file + 1));
-    return Cut(*size, /*is_torn=*/false);
+    return Cut(size, /*is_torn=*/false);
   }
 
   // Returns whether a record really ends before `bad`. The index of other files may point into a sound one.
@@ -265,7 +244,7 @@ class Recovery {
     if (out_.report.dropped_last) {
       recorded_ = Info();
       indexed_until_ = std::min(indexed_until_, expected_);
-      if (auto written = WriteInfo(*recorded_); !written) return written;
+      GRAPEVINE_TRY(WriteInfo(*recorded_));
     }
     // The index learns of a file before its first record. So a later file shows that the index has lost writes, and
     // that the blocks after the damage may have been advertised.
@@ -307,17 +286,15 @@ class Recovery {
     if (unchanged && !out_.info.no_blocks) return {};
     for (const std::uint64_t number : numbers_) {
       if (recorded_ && number < recorded_->latest_file) continue;
-      const auto is_plain = FileExists(files_, Path(number));
-      if (!is_plain) return std::unexpected(is_plain.error());
-      if (!*is_plain) continue;  // A sealed file was durable before it got its name.
-      const auto file = files_.OpenForAppend(Path(number));
-      if (!file) return std::unexpected(file.error());
-      if (auto synced = (*file)->Sync(); !synced) {
-        if (recorded_ && recorded_->latest_file == end_.file) RewriteTail(**file, recorded_->latest_file_size);
+      GRAPEVINE_ASSIGN(const auto& is_plain, FileExists(files_, Path(number)));
+      if (!is_plain) continue;  // A sealed file was durable before it got its name.
+      GRAPEVINE_ASSIGN(const auto& file, files_.OpenForAppend(Path(number)));
+      if (auto synced = file->Sync(); !synced) {
+        if (recorded_ && recorded_->latest_file == end_.file) RewriteTail(*file, recorded_->latest_file_size);
         return synced;
       }
     }
-    if (auto synced = files_.SyncFolder(folder_); !synced) return synced;
+    GRAPEVINE_TRY(files_.SyncFolder(folder_));
     index_.SetInfo(batch_, out_.info);
     if (!recorded_) index_.SetRebuiltTo(batch_, std::nullopt);
     return index_.Write(batch_, true);

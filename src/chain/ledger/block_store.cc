@@ -41,18 +41,16 @@ Result<std::unique_ptr<BlockStore>> BlockStore::Open(base::FileSystem& files, ba
   if (config.channel.empty() || config.channel.find('\0') != std::string::npos) {
     return Fail(ErrorCode::kInvalid, "'{}' is not a name of a channel", config.channel);
   }
-  if (auto made = files.MakeFolder(config.folder); !made) return std::unexpected(made.error());
-  auto lock = files.LockFolder(config.folder);
-  if (!lock) return std::unexpected(lock.error());
-  std::unique_ptr<BlockStore> store(new BlockStore(files, index, std::move(config), std::move(*lock)));
-  if (auto ready = store->block_index_.CheckFormat(); !ready) return std::unexpected(ready.error());
+  GRAPEVINE_TRY(files.MakeFolder(config.folder));
+  GRAPEVINE_ASSIGN(auto&& lock, files.LockFolder(config.folder));
+  std::unique_ptr<BlockStore> store(new BlockStore(files, index, std::move(config), std::move(lock)));
+  GRAPEVINE_TRY(store->block_index_.CheckFormat());
   const bool is_repairable = store->config_.keeps_damaged_blocks;
   // An unreadable first block must not prevent the start. The scrub tries again, and reports the error.
   if (is_repairable) static_cast<void>(BlockMaintenance(*store).RestoreChainStart());
-  if (auto prepared = store->PrepareFolder(); !prepared) return std::unexpected(prepared.error());
-  if (auto recovered = store->Recover(stop_asked); !recovered) return std::unexpected(recovered.error());
-  const auto found = is_repairable ? BlockMaintenance(*store).FindLostFiles() : Result<void>();
-  if (!found) return std::unexpected(found.error());
+  GRAPEVINE_TRY(store->PrepareFolder());
+  GRAPEVINE_TRY(store->Recover(stop_asked));
+  GRAPEVINE_TRY(is_repairable ? BlockMaintenance(*store).FindLostFiles() : Result<void>());
   return store;
 }
 
@@ -68,39 +66,33 @@ BlockStore::BlockStore(base::FileSystem& files, base::KeyValueIndex& index, Bloc
 
 // Writes the chain's starting point and the kUnvalidatedMark file, which must exist before the first block does.
 Result<void> BlockStore::PrepareFolder() {
-  const auto names = files_.List(config_.folder);
-  if (!names) return std::unexpected(names.error());
-  const bool is_new = std::none_of(names->begin(), names->end(),
-                                   [](const std::string& name) { return name.starts_with("blockfile_"); });
+  GRAPEVINE_ASSIGN(const auto& names, files_.List(config_.folder));
+  const bool is_new =
+      std::none_of(names.begin(), names.end(), [](const std::string& name) { return name.starts_with("blockfile_"); });
   if (is_new) {
-    if (auto written = WriteChainStart(files_, config_.folder, config_.start); !written) return written;
+    GRAPEVINE_TRY(WriteChainStart(files_, config_.folder, config_.start));
   }
-  auto start = ReadChainStart(files_, config_.folder);
-  if (!start) return std::unexpected(start.error());
-  config_.start = std::move(*start);
-  if (std::find(names->begin(), names->end(), kUnvalidatedMark) != names->end()) return {};
+  GRAPEVINE_ASSIGN(config_.start, ReadChainStart(files_, config_.folder));
+  if (std::find(names.begin(), names.end(), kUnvalidatedMark) != names.end()) return {};
   return WriteFileOnce(files_, config_.folder, kUnvalidatedMark, kUnvalidatedText);
 }
 
 Result<void> BlockStore::Recover(const StopAsked& stop_asked) {
   file_.reset();
   const auto lock = reader_.sharing().rewriting.Hold();
-  if (auto finished = BlockMaintenance(*this).FinishReplacement(); !finished) return finished;
-  if (auto settled = SettleBlockFiles(files_, config_.folder); !settled) return settled;
+  GRAPEVINE_TRY(BlockMaintenance(*this).FinishReplacement());
+  GRAPEVINE_TRY(SettleBlockFiles(files_, config_.folder));
   const auto recover = config_.keeps_damaged_blocks ? RecoverRepairableBlockFiles : RecoverBlockFiles;
-  auto recovered = recover(files_, block_index_, config_.folder, config_.start, config_.limits, stop_asked);
-  if (!recovered) return std::unexpected(recovered.error());
-  files_state_ = std::move(*recovered);
+  GRAPEVINE_ASSIGN(files_state_,
+                   recover(files_, block_index_, config_.folder, config_.start, config_.limits, stop_asked));
   reader_.sharing().newest_file = files_state_.info.latest_file;
-  if (auto opened = OpenCurrentFile(); !opened) return opened;
+  GRAPEVINE_TRY(OpenCurrentFile());
   needs_recovery_ = false;
   return {};
 }
 
 Result<void> BlockStore::OpenCurrentFile() {
-  auto file = OpenBlockFileForAppend(files_, BlockFilePath(config_.folder, files_state_.info.latest_file));
-  if (!file) return std::unexpected(file.error());
-  file_ = std::move(*file);
+  GRAPEVINE_ASSIGN(file_, OpenBlockFileForAppend(files_, BlockFilePath(config_.folder, files_state_.info.latest_file)));
   return {};
 }
 
@@ -110,14 +102,13 @@ Result<void> BlockStore::Roll() {
   ++info.latest_file;
   info.latest_file_size = 0;
   needs_recovery_ = true;
-  auto file = files_.OpenForAppend(BlockFilePath(config_.folder, info.latest_file));
-  if (!file) return std::unexpected(file.error());
-  if (auto synced = files_.SyncFolder(config_.folder); !synced) return synced;
+  GRAPEVINE_ASSIGN(auto&& file, files_.OpenForAppend(BlockFilePath(config_.folder, info.latest_file)));
+  GRAPEVINE_TRY(files_.SyncFolder(config_.folder));
   base::IndexBatch batch;
   block_index_.SetInfo(batch, info);
-  if (auto written = block_index_.Write(batch, true); !written) return written;
+  GRAPEVINE_TRY(block_index_.Write(batch, true));
   needs_recovery_ = false;
-  file_ = std::move(*file);
+  file_ = std::move(file);
   files_state_.info = info;
   reader_.sharing().newest_file = info.latest_file;
   return {};
@@ -153,22 +144,21 @@ Result<void> BlockStore::AppendAll(std::span<const msp::Block> blocks) {
   const auto size = file_->Size();
   if (!size) return Wrap(size.error(), "block {} is not stored", height());
   if (config_.keeps_damaged_blocks && *size < files_state_.info.latest_file_size) {
-    if (auto rolled = Roll(); !rolled) return rolled;
+    GRAPEVINE_TRY(Roll());
   }
   Group group;
   group.current_hash = current_hash();
   Result<void> added;
   for (std::size_t i = 0; i < blocks.size() && added; ++i) added = AddToGroup(group, blocks[i]);
   // The blocks before a rejected one are still written.
-  if (auto written = WriteGroup(group); !written) return written;
+  GRAPEVINE_TRY(WriteGroup(group));
   return added;
 }
 
 Result<void> BlockStore::AddToGroup(Group& group, const msp::Block& received) {
   Result<BlockView> block = received.view();  // This is a copy, because its transactions filter is filled in.
   if (!block) return std::unexpected(block.error());
-  auto linked = CheckLink(*block, height() + group.blocks, group.current_hash, received.DataHash());
-  if (!linked) return linked;
+  GRAPEVINE_TRY(CheckLink(*block, height() + group.blocks, group.current_hash, received.DataHash()));
   std::string filter;
   FillTransactionsFilter(*block, filter);
   const std::size_t size = RecordSize(*block);
@@ -179,8 +169,8 @@ Result<void> BlockStore::AddToGroup(Group& group, const msp::Block& received) {
   const auto end = [&] { return files_state_.info.latest_file_size + group.written + group.records.size(); };
   const std::uint64_t used = end();
   if (used != 0 && used + size > reader_.sharing().max_file_bytes) {
-    if (auto written = WriteGroup(group); !written) return written;
-    if (auto rolled = Roll(); !rolled) return rolled;
+    GRAPEVINE_TRY(WriteGroup(group));
+    GRAPEVINE_TRY(Roll());
   }
   const RecordLocation location{files_state_.info.latest_file, end()};
   group.records.reserve(group.records.size() + size);
@@ -212,7 +202,7 @@ std::unexpected<base::Error> BlockStore::Drop(Group& group, const base::Error& e
 // Writes, syncs and indexes the group, and empties it whether or not that succeeds.
 Result<void> BlockStore::WriteGroup(Group& group) {
   if (group.blocks == 0) return {};
-  if (auto written = WriteRecords(group); !written) return written;
+  GRAPEVINE_TRY(WriteRecords(group));
   if (const auto synced = file_->Sync(); !synced) return Drop(group, synced.error());
   Group written_group = std::exchange(group, Group{});
   group.current_hash = current_hash();

@@ -20,15 +20,14 @@ Result<ChainStart> ReadChainStart(base::FileSystem& files, const std::string& fo
   auto file = files.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return ChainStart{};
   if (!file) return std::unexpected(file.error());
-  const auto content = (*file)->ReadAt(0, kMaxInfoBytes);
-  if (!content) return std::unexpected(content.error());
+  GRAPEVINE_ASSIGN(const auto& content, (*file)->ReadAt(0, kMaxInfoBytes));
   // BootstrappingSnapshotInfo: lastBlockNum 1, lastBlockHash 2, previousBlockHash 3.
-  const base::ByteView hash = BytesField(*content, 2);
+  const base::ByteView hash = BytesField(content, 2);
   if (hash.empty()) {
     return Fail(ErrorCode::kCorrupt, "'{}' does not decode: restore it from the snapshot that the channel began with",
                 path);
   }
-  return ChainStart{VarintField(*content, 1) + 1, std::string(hash)};
+  return ChainStart{VarintField(content, 1) + 1, std::string(hash)};
 }
 
 Result<void> WriteChainStart(base::FileSystem& files, const std::string& folder, const ChainStart& start) {
@@ -43,11 +42,10 @@ Result<void> WriteFileOnce(base::FileSystem& files, const std::string& folder, c
   const std::string path = folder + "/" + name;
   const std::string draft = path + ".new";
   if (auto removed = files.Remove(draft); !removed && removed.error().code != ErrorCode::kNotFound) return removed;
-  auto file = files.OpenForAppend(draft);
-  if (!file) return std::unexpected(file.error());
-  if (auto written = (*file)->Append(content); !written) return written;
-  if (auto synced = (*file)->Sync(); !synced) return synced;
-  if (auto renamed = files.Rename(draft, path); !renamed) return renamed;
+  GRAPEVINE_ASSIGN(auto&& file, files.OpenForAppend(draft));
+  GRAPEVINE_TRY(file->Append(content));
+  GRAPEVINE_TRY(file->Sync());
+  GRAPEVINE_TRY(files.Rename(draft, path));
   return files.SyncFolder(folder);
 }
 

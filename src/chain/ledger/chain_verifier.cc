@@ -22,20 +22,17 @@ class ChainVerifier {
       : files_(files), folder_(folder), config_(config), channel_config_(config.first_config) {}
 
   Result<ChainReport> Run() {
-    const auto numbers = ListBlockFiles(files_, folder_);
-    if (!numbers) return std::unexpected(numbers.error());
+    GRAPEVINE_ASSIGN(const auto& numbers, ListBlockFiles(files_, folder_));
     const auto names = files_.List(folder_);
     report_.unvalidated = names && std::find(names->begin(), names->end(), kUnvalidatedMark) != names->end();
-    auto start = ReadChainStart(files_, folder_);
-    if (!start) return std::unexpected(start.error());
-    report_.first_block = start->first_block;
-    report_.height = start->first_block;
-    report_.current_hash = start->previous_hash;
-    report_.files = numbers->size();
-    for (const std::uint64_t number : *numbers) {
-      const auto goes_on = ReadFile(number, number == numbers->back());
-      if (!goes_on) return std::unexpected(goes_on.error());
-      if (!*goes_on) break;
+    GRAPEVINE_ASSIGN(auto&& start, ReadChainStart(files_, folder_));
+    report_.first_block = start.first_block;
+    report_.height = start.first_block;
+    report_.current_hash = start.previous_hash;
+    report_.files = numbers.size();
+    for (const std::uint64_t number : numbers) {
+      GRAPEVINE_ASSIGN(const auto& goes_on, ReadFile(number, number == numbers.back()));
+      if (!goes_on) break;
     }
     return std::move(report_);
   }
@@ -44,29 +41,26 @@ class ChainVerifier {
   // False: the rest cannot be judged.
   Result<bool> ReadFile(std::uint64_t number, bool last) {
     path_ = BlockFilePath(folder_, number);
-    auto file = OpenBlockFile(files_, path_);
-    if (!file) return std::unexpected(file.error());
-    const auto size = (*file)->Size();
-    if (!size) return std::unexpected(size.error());
-    report_.bytes += *size;
-    RecordReader reader(std::move(*file), 0, config_.limits.max_record_bytes);
+    GRAPEVINE_ASSIGN(auto&& file, OpenBlockFile(files_, path_));
+    GRAPEVINE_ASSIGN(const auto& size, file->Size());
+    report_.bytes += size;
+    RecordReader reader(std::move(file), 0, config_.limits.max_record_bytes);
     while (report_.problems.size() < config_.max_problems) {
-      const auto record = reader.Next();
-      if (!record) return std::unexpected(record.error());
-      offset_ = record->offset;
-      if (record->state == ReadState::kEnd) return true;
-      if (record->state == ReadState::kIncomplete && last && record->plausible) {
-        report_.incomplete_bytes = *size - record->offset;
+      GRAPEVINE_ASSIGN(const auto& record, reader.Next());
+      offset_ = record.offset;
+      if (record.state == ReadState::kEnd) return true;
+      if (record.state == ReadState::kIncomplete && last && record.plausible) {
+        report_.incomplete_bytes = size - record.offset;
         return true;
       }
-      if (record->state != ReadState::kRecord) {
-        Problem(record->problem + "; nothing behind it in this file can be read");
+      if (record.state != ReadState::kRecord) {
+        Problem(record.problem + "; nothing behind it in this file can be read");
         return false;
       }
-      Count(record->block);
-      if (config_.verify) Check(record->block);
-      report_.height = record->block.header.number + 1;
-      report_.current_hash = record->block.header.Hash().ToString();
+      Count(record.block);
+      if (config_.verify) Check(record.block);
+      report_.height = record.block.header.number + 1;
+      report_.current_hash = record.block.header.Hash().ToString();
     }
     return false;
   }

@@ -18,11 +18,10 @@ namespace {
 Result<bool> FormsBeginAlike(const base::File& plain, const base::File& sealed, std::uint64_t bytes) {
   for (std::uint64_t offset = 0; offset < bytes; offset += RecordReader::kSequentialBytes) {
     const std::size_t size = std::min<std::uint64_t>(RecordReader::kSequentialBytes, bytes - offset);
-    const auto expected = plain.ReadAt(offset, size);
-    if (!expected) return std::unexpected(expected.error());
+    GRAPEVINE_ASSIGN(const auto& expected, plain.ReadAt(offset, size));
     const auto found = sealed.ReadAt(offset, size);
     if (!found && found.error().code != ErrorCode::kCorrupt) return std::unexpected(found.error());
-    if (!found || *found != *expected) return false;
+    if (!found || *found != expected) return false;
   }
   return true;
 }
@@ -44,26 +43,22 @@ Result<std::uint64_t> CountSoundBlocks(std::unique_ptr<base::File> file) {
 }  // namespace
 
 Result<FormChoice> ChooseForm(base::FileSystem& files, const std::string& plain_path, const std::string& sealed_path) {
-  auto plain = files.OpenForRead(plain_path);
-  if (!plain) return std::unexpected(plain.error());
+  GRAPEVINE_ASSIGN(auto&& plain, files.OpenForRead(plain_path));
   auto sealed = files.OpenForRead(sealed_path);
   if (sealed) sealed = ReadSealed(std::move(*sealed), sealed_path);
   if (!sealed && sealed.error().code == ErrorCode::kCorrupt) return FormChoice();
   if (!sealed) return std::unexpected(sealed.error());
-  const auto plain_size = (*plain)->Size();
-  const auto sealed_size = plain_size ? (*sealed)->Size() : plain_size;
-  if (!sealed_size) return std::unexpected(sealed_size.error());
-  const bool has_same_size = *plain_size == *sealed_size;
-  const auto alike = FormsBeginAlike(**plain, **sealed, std::min(*plain_size, *sealed_size));
-  if (!alike) return std::unexpected(alike.error());
-  if (*alike) {
-    return FormChoice{.is_sealed = *sealed_size > *plain_size, .contains_other = true, .are_equal = has_same_size};
+  const auto plain_size = plain->Size();
+  GRAPEVINE_ASSIGN(const auto& sealed_size, plain_size ? (*sealed)->Size() : plain_size);
+  const bool has_same_size = *plain_size == sealed_size;
+  GRAPEVINE_ASSIGN(const auto& alike, FormsBeginAlike(*plain, **sealed, std::min(*plain_size, sealed_size)));
+  if (alike) {
+    return FormChoice{.is_sealed = sealed_size > *plain_size, .contains_other = true, .are_equal = has_same_size};
   }
-  const auto in_plain = CountSoundBlocks(std::move(*plain));
-  const auto in_sealed = in_plain ? CountSoundBlocks(std::move(*sealed)) : in_plain;
-  if (!in_sealed) return std::unexpected(in_sealed.error());
+  const auto in_plain = CountSoundBlocks(std::move(plain));
+  GRAPEVINE_ASSIGN(const auto& in_sealed, in_plain ? CountSoundBlocks(std::move(*sealed)) : in_plain);
   // No hash covers metadata, but the frames' checksums do. Another size comes from a repair, which writes a plain file.
-  return FormChoice{.is_sealed = *in_sealed == *in_plain ? has_same_size : *in_sealed > *in_plain};
+  return FormChoice{.is_sealed = in_sealed == *in_plain ? has_same_size : in_sealed > *in_plain};
 }
 
 }  // namespace grapevine::ledger

@@ -40,10 +40,9 @@ void UpdateSpareConfigBlock(BlockIndex index, base::ByteView block) {
 
 // Finds the configuration block of a chain whose last block is damaged.
 Result<std::optional<ConfigBlock>> FindSpareConfigBlock(const BlockStore& store, const base::Error& damage) {
-  const auto spare = store.reader().index().SpareConfigBlock();
-  if (!spare) return std::unexpected(spare.error());
-  if (!*spare && store.first_block() > 0) return std::nullopt;
-  const msp::Block block(Bytes(spare->value_or("")));
+  GRAPEVINE_ASSIGN(const auto& spare, store.reader().index().SpareConfigBlock());
+  if (!spare && store.first_block() > 0) return std::nullopt;
+  const msp::Block block(Bytes(spare.value_or("")));
   if (!block.is_config() || block.view()->header.number >= store.height()) return std::unexpected(damage);
   return ConfigBlock{block.view()->header.number, block.bytes()};
 }
@@ -73,10 +72,9 @@ Result<std::optional<ConfigBlock>> FindConfigBlock(const BlockStore& store) {
   if (auto newer = FindIndexedConfigBlock(store, number ? *number + 1 : 0)) return newer;
   if (!number || *number < store.first_block()) return std::nullopt;
   if (*number == last_view->header.number) return ConfigBlock{*number, *last};
-  auto block = store.reader().Read(*number);
-  if (!block) return std::unexpected(block.error());
-  const auto view = ParseBlock(*block);
-  if (view && IsConfigBlock(*view)) return ConfigBlock{*number, *block};
+  GRAPEVINE_ASSIGN(auto&& block, store.reader().Read(*number));
+  const auto view = ParseBlock(block);
+  if (view && IsConfigBlock(*view)) return ConfigBlock{*number, block};
   if (auto indexed = FindIndexedConfigBlock(store, 0)) return indexed;
   return Fail(ErrorCode::kCorrupt, "block {} names block {} as its configuration block, but that is none",
               last_view->header.number, *number);
@@ -84,19 +82,16 @@ Result<std::optional<ConfigBlock>> FindConfigBlock(const BlockStore& store) {
 
 Result<OpenedLedger> OpenLedger(base::FileSystem& files, base::KeyValueIndex& index, BlockStoreConfig config,
                                 const StopAsked& stop_asked) {
-  auto store = BlockStore::Open(files, index, std::move(config), stop_asked);
-  if (!store) return std::unexpected(store.error());
-  auto config_block = FindConfigBlock(**store);
-  if (!config_block) return std::unexpected(config_block.error());
-  if (*config_block) UpdateSpareConfigBlock((*store)->reader().index(), (*config_block)->block);
-  return OpenedLedger{.store = std::move(*store), .config_block = std::move(*config_block)};
+  GRAPEVINE_ASSIGN(auto&& store, BlockStore::Open(files, index, std::move(config), stop_asked));
+  GRAPEVINE_ASSIGN(auto&& config_block, FindConfigBlock(*store));
+  if (config_block) UpdateSpareConfigBlock(store->reader().index(), config_block->block);
+  return OpenedLedger{.store = std::move(store), .config_block = std::move(config_block)};
 }
 
 Result<std::unique_ptr<Ledger>> Ledger::Open(base::Environment environment, base::FileSystem& files,
                                              base::KeyValueIndex& index, BlockStoreConfig store, LedgerConfig config) {
-  auto opened = OpenLedger(files, index, std::move(store));
-  if (!opened) return std::unexpected(opened.error());
-  return std::make_unique<Ledger>(std::move(environment), std::move(*opened), config);
+  GRAPEVINE_ASSIGN(auto&& opened, OpenLedger(files, index, std::move(store)));
+  return std::make_unique<Ledger>(std::move(environment), std::move(opened), config);
 }
 
 Ledger::Ledger(base::Environment environment, OpenedLedger opened, LedgerConfig config)

@@ -7,10 +7,9 @@
 namespace grapevine::ledger {
 
 base::Result<base::Bytes> AsOrdered(const base::Bytes& block) {
-  auto view = ParseBlock(block);
-  if (!view) return std::unexpected(view.error());
-  MakeOrdered(*view);
-  return base::Bytes(SerializeBlock(*view));
+  GRAPEVINE_ASSIGN(auto&& view, ParseBlock(block));
+  MakeOrdered(view);
+  return base::Bytes(SerializeBlock(view));
 }
 
 void MakeOrdered(BlockView& block) {

@@ -26,11 +26,10 @@ std::string FolderOfBlockFile(const std::string& path) { return path.substr(0, p
 
 Result<void> WriteUnpacked(const base::File& from, base::File& to) {
   for (std::uint64_t offset = 0;;) {
-    const auto piece = from.ReadAt(offset, RecordReader::kSequentialBytes);
-    if (!piece) return std::unexpected(piece.error());
-    if (piece->empty()) return {};
-    if (auto written = to.Append(*piece); !written) return written;
-    offset += piece->size();
+    GRAPEVINE_ASSIGN(const auto& piece, from.ReadAt(offset, RecordReader::kSequentialBytes));
+    if (piece.empty()) return {};
+    GRAPEVINE_TRY(to.Append(piece));
+    offset += piece.size();
   }
 }
 
@@ -39,11 +38,10 @@ Result<void> ConvertBlockFile(base::FileSystem& files, const base::File& from, c
                               Result<void> (*convert)(const base::File&, base::File&),
                               const std::function<Result<void>(const std::string& draft)>& check) {
   const std::string draft = FolderOfBlockFile(to) + kConversionDraft;
-  if (auto removed = RemoveFileIfPresent(files, draft); !removed) return removed;
-  const auto file = files.OpenForAppend(draft);
-  if (!file) return std::unexpected(file.error());
-  auto done = convert(from, **file);
-  if (done) done = (*file)->Sync();
+  GRAPEVINE_TRY(RemoveFileIfPresent(files, draft));
+  GRAPEVINE_ASSIGN(const auto& file, files.OpenForAppend(draft));
+  auto done = convert(from, *file);
+  if (done) done = file->Sync();
   if (done && check) done = check(draft);
   if (done) done = files.Rename(draft, to);
   if (!done) static_cast<void>(files.Remove(draft));  // The disk may be full.
@@ -58,25 +56,22 @@ Result<void> RemoveOtherForm(base::FileSystem& files, const std::string& path) {
 }
 
 Result<void> RequireEqualForms(base::FileSystem& files, const std::string& plain, const std::string& sealed) {
-  const auto choice = ChooseForm(files, plain, sealed);
-  if (!choice) return std::unexpected(choice.error());
-  if (choice->are_equal) return {};
+  GRAPEVINE_ASSIGN(const auto& choice, ChooseForm(files, plain, sealed));
+  if (choice.are_equal) return {};
   return base::Fail(ErrorCode::kIo, "'{}' and '{}' differ after the conversion: check the disk", plain, sealed);
 }
 
 Result<std::unique_ptr<base::File>> OpenSealedForm(base::FileSystem& files, const std::string& path) {
-  auto sealed = files.OpenForRead(path + kSealedEnd);
-  if (!sealed) return sealed;
-  return ReadSealed(std::move(*sealed), path + kSealedEnd);
+  GRAPEVINE_ASSIGN(auto&& sealed, files.OpenForRead(path + kSealedEnd));
+  return ReadSealed(std::move(sealed), path + kSealedEnd);
 }
 
 Result<std::string> FindAsidePath(base::FileSystem& files, const std::string& path) {
   for (std::uint64_t count = 1;; ++count) {
     std::string aside = path;
     aside.insert(path.rfind('/') + 1, fmt::format("{}{}_", kAsidePrefix, count));
-    const auto is_taken = FileExists(files, aside);
-    if (!is_taken) return std::unexpected(is_taken.error());
-    if (!*is_taken) return aside;
+    GRAPEVINE_ASSIGN(const auto& is_taken, FileExists(files, aside));
+    if (!is_taken) return aside;
   }
 }
 
@@ -84,9 +79,8 @@ Result<void> SettleBlockFile(base::FileSystem& files, const std::string& path) {
   const auto choice = ChooseForm(files, path, path + kSealedEnd);
   if (!choice) return choice.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(choice.error());
   // The form that stays may have been restored a moment ago, and not be durable yet.
-  const auto kept = files.OpenForAppend(choice->is_sealed ? path + kSealedEnd : path);
-  if (!kept) return std::unexpected(kept.error());
-  if (auto synced = (*kept)->Sync(); !synced) return synced;
+  GRAPEVINE_ASSIGN(const auto& kept, files.OpenForAppend(choice->is_sealed ? path + kSealedEnd : path));
+  GRAPEVINE_TRY(kept->Sync());
   const std::string other = choice->is_sealed ? path : path + kSealedEnd;
   if (choice->contains_other) return RemoveOtherForm(files, other);
   auto moved = files.SyncFolder(FolderOfBlockFile(path));
@@ -98,13 +92,12 @@ Result<void> SettleBlockFile(base::FileSystem& files, const std::string& path) {
 Result<std::vector<std::string>> ListFullPlainFiles(base::FileSystem& files, const std::string& folder,
                                                     std::uint64_t end) {
   const auto numbers = ListPresentBlockFiles(files, folder);
-  const auto names = numbers ? files.List(folder) : std::unexpected(numbers.error());
-  if (!names) return std::unexpected(names.error());
+  GRAPEVINE_ASSIGN(const auto& names, numbers ? files.List(folder) : std::unexpected(numbers.error()));
   std::vector<std::string> paths;
   for (const std::uint64_t number : *numbers) {
     if (number >= std::min(end, numbers->back())) break;
     std::string path = BlockFilePath(folder, number);
-    if (std::ranges::binary_search(*names, path.substr(folder.size() + 1))) paths.push_back(std::move(path));
+    if (std::ranges::binary_search(names, path.substr(folder.size() + 1))) paths.push_back(std::move(path));
   }
   return paths;
 }
@@ -129,11 +122,10 @@ Result<std::unique_ptr<base::File>> OpenBlockFile(base::FileSystem& files, const
 }
 
 Result<void> SettleBlockFiles(base::FileSystem& files, const std::string& folder) {
-  const auto names = files.List(folder);
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
-    if (!name.starts_with("blockfile_") || !std::ranges::binary_search(*names, name + kSealedEnd)) continue;
-    if (auto settled = SettleBlockFile(files, folder + "/" + name); !settled) return settled;
+  GRAPEVINE_ASSIGN(const auto& names, files.List(folder));
+  for (const std::string& name : names) {
+    if (!name.starts_with("blockfile_") || !std::ranges::binary_search(names, name + kSealedEnd)) continue;
+    GRAPEVINE_TRY(SettleBlockFile(files, folder + "/" + name));
   }
   return {};
 }
@@ -147,7 +139,7 @@ Result<std::unique_ptr<base::File>> OpenSettledBlockFile(base::FileSystem& files
 }
 
 Result<std::unique_ptr<base::File>> OpenBlockFileForAppend(base::FileSystem& files, const std::string& path) {
-  if (const auto unpacked = UnpackBlockFile(files, path); !unpacked) return std::unexpected(unpacked.error());
+  GRAPEVINE_TRY(UnpackBlockFile(files, path));
   return files.OpenForAppend(path);
 }
 
@@ -157,34 +149,29 @@ Result<void> RemoveBlockFile(base::FileSystem& files, const std::string& path) {
 }
 
 Result<void> SetFileAside(base::FileSystem& files, const std::string& path) {
-  const auto aside = FindAsidePath(files, path);
-  if (!aside) return std::unexpected(aside.error());
-  const auto moved = files.Rename(path, *aside);
+  GRAPEVINE_ASSIGN(const auto& aside, FindAsidePath(files, path));
+  const auto moved = files.Rename(path, aside);
   return !moved && moved.error().code == ErrorCode::kNotFound ? Result<void>() : moved;
 }
 
 Result<void> CopyBlockFileAside(base::FileSystem& files, const std::string& path) {
-  const auto aside = FindAsidePath(files, path);
-  if (!aside) return std::unexpected(aside.error());
-  const auto file = OpenBlockFile(files, path);
-  if (!file) return std::unexpected(file.error());
-  const auto copied = ConvertBlockFile(files, **file, *aside, WriteUnpacked, nullptr);
+  GRAPEVINE_ASSIGN(const auto& aside, FindAsidePath(files, path));
+  GRAPEVINE_ASSIGN(const auto& file, OpenBlockFile(files, path));
+  const auto copied = ConvertBlockFile(files, *file, aside, WriteUnpacked, nullptr);
   return copied ? files.SyncFolder(FolderOfBlockFile(path)) : copied;
 }
 
 Result<bool> SealNextBlockFile(base::FileSystem& files, const std::string& folder, std::uint64_t end) {
-  if (auto settled = SettleBlockFiles(files, folder); !settled) return std::unexpected(settled.error());
-  const auto paths = ListFullPlainFiles(files, folder, end);
-  if (!paths) return std::unexpected(paths.error());
-  if (paths->empty()) return false;
-  const std::string& path = paths->front();
-  const auto plain = files.OpenForRead(path);
-  if (!plain) return std::unexpected(plain.error());
+  GRAPEVINE_TRY(SettleBlockFiles(files, folder));
+  GRAPEVINE_ASSIGN(const auto& paths, ListFullPlainFiles(files, folder, end));
+  if (paths.empty()) return false;
+  const std::string& path = paths.front();
+  GRAPEVINE_ASSIGN(const auto& plain, files.OpenForRead(path));
   auto done = files.OpenForRead(folder + "/" + kSealedMark)
                   ? Result<void>()
                   : WriteFileOnce(files, folder, kSealedMark, kSealedMarkText);
   const auto check = [&](const std::string& draft) { return RequireEqualForms(files, path, draft); };
-  if (done) done = ConvertBlockFile(files, **plain, path + kSealedEnd, WriteSealed, check);
+  if (done) done = ConvertBlockFile(files, *plain, path + kSealedEnd, WriteSealed, check);
   if (done) done = RemoveOtherForm(files, path);
   if (!done) return base::Wrap(done.error(), "'{}' is not compressed", path);
   return true;
@@ -192,9 +179,8 @@ Result<bool> SealNextBlockFile(base::FileSystem& files, const std::string& folde
 
 Result<void> SealFullBlockFiles(base::FileSystem& files, const std::string& folder) {
   for (;;) {
-    const auto sealed = SealNextBlockFile(files, folder, UINT64_MAX);
-    if (!sealed) return std::unexpected(sealed.error());
-    if (!*sealed) return {};
+    GRAPEVINE_ASSIGN(const auto& sealed, SealNextBlockFile(files, folder, UINT64_MAX));
+    if (!sealed) return {};
   }
 }
 
@@ -212,7 +198,7 @@ std::uint64_t EstimateSealingSaving(base::FileSystem& files, const std::string& 
 }
 
 Result<bool> UnpackBlockFile(base::FileSystem& files, const std::string& path) {
-  if (auto settled = SettleBlockFile(files, path); !settled) return std::unexpected(settled.error());
+  GRAPEVINE_TRY(SettleBlockFile(files, path));
   auto is_sealed = FileExists(files, path + kSealedEnd);
   if (!is_sealed || !*is_sealed) return is_sealed;
   const auto file = OpenSealedForm(files, path);
@@ -224,22 +210,20 @@ Result<bool> UnpackBlockFile(base::FileSystem& files, const std::string& path) {
 }
 
 Result<std::uint64_t> UnpackBlockFiles(base::FileSystem& files, const std::string& folder) {
-  const auto numbers = ListBlockFiles(files, folder);
-  if (!numbers) return std::unexpected(numbers.error());
+  GRAPEVINE_ASSIGN(const auto& numbers, ListBlockFiles(files, folder));
   std::uint64_t count = 0;
-  for (const std::uint64_t number : *numbers) {
-    const auto unpacked = UnpackBlockFile(files, BlockFilePath(folder, number));
-    if (!unpacked) return std::unexpected(unpacked.error());
-    if (*unpacked) ++count;
+  for (const std::uint64_t number : numbers) {
+    GRAPEVINE_ASSIGN(const auto& unpacked, UnpackBlockFile(files, BlockFilePath(folder, number)));
+    if (unpacked) ++count;
   }
   // The mark must outlast each sealed file, also one that an interrupted call has removed without a sync.
-  if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
+  GRAPEVINE_TRY(files.SyncFolder(folder));
   // An interrupted sealing may have left drafts, and Fabric fails on the name of the mark's draft.
   const std::string mark = folder + "/" + kSealedMark;
   for (const std::string& path : {folder + kConversionDraft, mark + ".new", mark}) {
-    if (auto removed = RemoveFileIfPresent(files, path); !removed) return std::unexpected(removed.error());
+    GRAPEVINE_TRY(RemoveFileIfPresent(files, path));
   }
-  if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
+  GRAPEVINE_TRY(files.SyncFolder(folder));
   return count;
 }
 

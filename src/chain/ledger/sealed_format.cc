@@ -71,9 +71,8 @@ class SealedFile final : public base::File {
   Result<std::string> ReadAt(std::uint64_t offset, std::size_t length) const override {
     std::string content;
     while (offset < size_ && content.size() < length) {
-      const auto frame = Unpack(offset / kSealedFrameBytes);
-      if (!frame) return std::unexpected(frame.error());
-      const ByteView part = frame->substr(offset % kSealedFrameBytes, length - content.size());
+      GRAPEVINE_ASSIGN(const auto& frame, Unpack(offset / kSealedFrameBytes));
+      const ByteView part = frame.substr(offset % kSealedFrameBytes, length - content.size());
       content += part;
       offset += part.size();
     }
@@ -94,17 +93,15 @@ class SealedFile final : public base::File {
     const auto damaged = [&](const char* problem) {
       return Fail(ErrorCode::kCorrupt, "'{}', frame {}: {}", path_, frame, problem);
     };
-    const auto bounds = file_->ReadAt(table_ + frame * kSealedWord, 2 * kSealedWord);
-    if (!bounds) return std::unexpected(bounds.error());
-    const std::uint64_t begin = SealedWordAt(*bounds, 0);
-    const std::uint64_t end = SealedWordAt(*bounds, kSealedWord);
+    GRAPEVINE_ASSIGN(const auto& bounds, file_->ReadAt(table_ + frame * kSealedWord, 2 * kSealedWord));
+    const std::uint64_t begin = SealedWordAt(bounds, 0);
+    const std::uint64_t end = SealedWordAt(bounds, kSealedWord);
     if (end <= begin || end - begin > 2 * kSealedFrameBytes) return damaged("its entry in the table is damaged");
-    const auto packed = file_->ReadAt(begin, end - begin);
-    if (!packed) return std::unexpected(packed.error());
+    GRAPEVINE_ASSIGN(const auto& packed, file_->ReadAt(begin, end - begin));
     // The library would also decode its obsolete formats.
-    if (SealedWordAt(*packed, 0) != ZSTD_MAGICNUMBER) return damaged("it is not a zstd frame");
+    if (SealedWordAt(packed, 0) != ZSTD_MAGICNUMBER) return damaged("it is not a zstd frame");
     const std::size_t expected = std::min<std::uint64_t>(kSealedFrameBytes, size_ - frame * kSealedFrameBytes);
-    const std::size_t size = ZSTD_decompressDCtx(context.get(), plain.data(), expected, packed->data(), packed->size());
+    const std::size_t size = ZSTD_decompressDCtx(context.get(), plain.data(), expected, packed.data(), packed.size());
     if (size != expected) return damaged(ZSTD_isError(size) != 0 ? ZSTD_getErrorName(size) : "it is too short");
     return ByteView(plain).substr(0, size);
   }
@@ -118,58 +115,51 @@ class SealedFile final : public base::File {
 }  // namespace
 
 Result<void> WriteSealed(const base::File& plain, base::File& sealed) {
-  const auto size = plain.Size();
-  if (!size) return std::unexpected(size.error());
-  if (*size > kMaxSealedPlainBytes) return Fail(ErrorCode::kExhausted, "a file of {} bytes is too large", *size);
+  GRAPEVINE_ASSIGN(const auto& size, plain.Size());
+  if (size > kMaxSealedPlainBytes) return Fail(ErrorCode::kExhausted, "a file of {} bytes is too large", size);
   FramePacker packer;
   std::string table = SealedWord(0);
   std::uint64_t written = 0;
-  for (std::uint64_t offset = 0; offset < *size; offset += kSealedPieceBytes) {
-    const std::size_t wanted = std::min<std::uint64_t>(kSealedPieceBytes, *size - offset);
-    const auto piece = plain.ReadAt(offset, wanted);
-    if (!piece) return std::unexpected(piece.error());
-    if (piece->size() != wanted) return Fail(ErrorCode::kIo, "the file has become shorter");
+  for (std::uint64_t offset = 0; offset < size; offset += kSealedPieceBytes) {
+    const std::size_t wanted = std::min<std::uint64_t>(kSealedPieceBytes, size - offset);
+    GRAPEVINE_ASSIGN(const auto& piece, plain.ReadAt(offset, wanted));
+    if (piece.size() != wanted) return Fail(ErrorCode::kIo, "the file has become shorter");
     std::string frames;
     for (std::size_t at = 0; at < wanted; at += kSealedFrameBytes) {
-      const auto frame = packer.Pack(ByteView(*piece).substr(at, kSealedFrameBytes));
-      if (!frame) return std::unexpected(frame.error());
-      frames += *frame;
+      GRAPEVINE_ASSIGN(const auto& frame, packer.Pack(ByteView(piece).substr(at, kSealedFrameBytes)));
+      frames += frame;
       table += SealedWord(written + frames.size());
     }
-    if (auto appended = sealed.Append(frames); !appended) return appended;
+    GRAPEVINE_TRY(sealed.Append(frames));
     written += frames.size();
   }
-  table += SealedTrailer(*size);
+  table += SealedTrailer(size);
   return sealed.Append(SealedWord(ZSTD_MAGIC_SKIPPABLE_START) + SealedWord(table.size()) + table);
 }
 
 Result<std::unique_ptr<base::File>> ReadSealed(std::unique_ptr<base::File> sealed, std::string path) {
-  const auto size = sealed->Size();
-  if (!size) return std::unexpected(size.error());
-  const std::uint64_t end = *size - std::min<std::uint64_t>(*size, kSealedTrailerBytes);
-  const auto trailer = sealed->ReadAt(end, kSealedTrailerBytes);
-  if (!trailer) return std::unexpected(trailer.error());
-  const std::uint64_t plain_bytes = SealedWordAt(*trailer, 0);
+  GRAPEVINE_ASSIGN(const auto& size, sealed->Size());
+  const std::uint64_t end = size - std::min<std::uint64_t>(size, kSealedTrailerBytes);
+  GRAPEVINE_ASSIGN(const auto& trailer, sealed->ReadAt(end, kSealedTrailerBytes));
+  const std::uint64_t plain_bytes = SealedWordAt(trailer, 0);
   const std::uint64_t table_bytes = ((plain_bytes + kSealedFrameBytes - 1) / kSealedFrameBytes + 1) * kSealedWord;
-  if (*trailer != SealedTrailer(plain_bytes) || plain_bytes > kMaxSealedPlainBytes || table_bytes > end) {
+  if (trailer != SealedTrailer(plain_bytes) || plain_bytes > kMaxSealedPlainBytes || table_bytes > end) {
     return Fail(ErrorCode::kCorrupt, "'{}' does not end with the table of a sealed block file", path);
   }
   return std::make_unique<SealedFile>(std::move(sealed), std::move(path), plain_bytes, end - table_bytes);
 }
 
 Result<double> EstimateSealedShare(const base::File& plain) {
-  const auto size = plain.Size();
-  if (!size) return std::unexpected(size.error());
+  GRAPEVINE_ASSIGN(const auto& size, plain.Size());
   FramePacker packer;
   std::size_t before = 0;
   std::size_t after = 0;
-  const std::uint64_t stride = std::max<std::uint64_t>(kSealedFrameBytes, *size / kSampledFrames);
-  for (std::uint64_t offset = 0; offset < *size; offset += stride) {
+  const std::uint64_t stride = std::max<std::uint64_t>(kSealedFrameBytes, size / kSampledFrames);
+  for (std::uint64_t offset = 0; offset < size; offset += stride) {
     const auto piece = plain.ReadAt(offset, kSealedFrameBytes);
-    const auto frame = piece ? packer.Pack(*piece) : std::unexpected(piece.error());
-    if (!frame) return std::unexpected(frame.error());
+    GRAPEVINE_ASSIGN(const auto& frame, piece ? packer.Pack(*piece) : std::unexpected(piece.error()));
     before += piece->size();
-    after += frame->size();
+    after += frame.size();
   }
   return after >= before ? 1 : static_cast<double>(after) / static_cast<double>(before);
 }

@@ -12,9 +12,8 @@ base::Result<base::ByteView> TransactionCodes(const BlockView& block) {
 
 base::Result<base::ByteView> RecordedCommitHash(const BlockView& block) {
   if (block.metadata.size() <= kCommitHashSlot) return base::ByteView();
-  const auto slot = msp::ParseBlockMetadata(block.metadata[kCommitHashSlot]);
-  if (!slot) return std::unexpected(slot.error());
-  return slot->value;
+  GRAPEVINE_ASSIGN(const auto& slot, msp::ParseBlockMetadata(block.metadata[kCommitHashSlot]));
+  return slot.value;
 }
 
 }  // namespace grapevine::ledger

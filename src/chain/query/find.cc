@@ -77,15 +77,12 @@ Result<Find> Find::Parse(ByteView query, ByteView bookmark, std::span<const Inde
   Find find;
   find.bookmark_ = bookmark;
   IndexWish wish;
-  if (auto read = find.ReadMembers(*parsed, wish); !read) return std::unexpected(read.error());
+  GRAPEVINE_TRY(find.ReadMembers(*parsed, wish));
   const Value* fallback = parsed->Find("allow_fallback");
-  if (auto planned = find.Plan(wish, indexes, fallback == nullptr || *fallback->As<bool>()); !planned) {
-    return std::unexpected(planned.error());
-  }
+  GRAPEVINE_TRY(find.Plan(wish, indexes, fallback == nullptr || *fallback->As<bool>()));
   if (!find.bookmark_.empty() && !find.keys_.is_empty) {
-    auto place = ReadBookmark(find.bookmark_);
-    if (!place) return std::unexpected(place.error());
-    find.ContinueAfter(std::move(*place));
+    GRAPEVINE_ASSIGN(auto&& place, ReadBookmark(find.bookmark_));
+    find.ContinueAfter(std::move(place));
   }
   return find;
 }
@@ -97,23 +94,18 @@ Result<void> Find::ReadMembers(const Value& query, IndexWish& wish) {
   }
   const Value* text = query.Find("selector");
   if (text == nullptr) return Refuse("missing_required_key", "Missing required key: selector");
-  auto selector = Selector::Parse(*text);
-  if (!selector) return std::unexpected(selector.error());
-  selector_ = std::move(*selector);
+  GRAPEVINE_ASSIGN(selector_, Selector::Parse(*text));
   if (const Value* use = query.Find("use_index")) {
-    auto names = ReadIndexName(*use);
-    if (!names) return std::unexpected(names.error());
-    wish.use = std::move(*names);
+    GRAPEVINE_ASSIGN(wish.use, ReadIndexName(*use));
   }
-  if (auto read = ReadBookmarkOf(query); !read) return read;
-  if (auto read = ReadSkip(query); !read) return read;
+  GRAPEVINE_TRY(ReadBookmarkOf(query));
+  GRAPEVINE_TRY(ReadSkip(query));
   if (const Value* fields = query.Find("sort")) {
-    auto sort = ReadSort(*fields);
-    if (!sort) return std::unexpected(sort.error());
-    wish.sort = std::move(sort->fields);
-    is_descending_ = sort->is_descending;
+    GRAPEVINE_ASSIGN(auto&& sort, ReadSort(*fields));
+    wish.sort = std::move(sort.fields);
+    is_descending_ = sort.is_descending;
   }
-  if (auto read = ReadFields(query); !read) return read;
+  GRAPEVINE_TRY(ReadFields(query));
   return CheckOtherOptions(query);
 }
 
@@ -142,15 +134,14 @@ Result<void> Find::ReadFields(const Value& query) {
   const Value* fields = query.Find("fields");
   if (fields == nullptr) return {};
   const auto& names = *fields->As<Value::Array>();
-  if (auto few = CheckFieldCount("fields", names.size()); !few) return few;
+  GRAPEVINE_TRY(CheckFieldCount("fields", names.size()));
   fields_.emplace();
   for (const Value& one : names) {
     const auto* name = one.As<std::string>();
     if (name == nullptr && one.As<Value::Object>() != nullptr) return RefuseAsFault("{} is no field", Write(one));
     if (name == nullptr) return Refuse("invalid_field", "Invalid JSON for field spec: {}", Write(one));
-    auto path = ParseField(*name);
-    if (!path) return std::unexpected(path.error());
-    fields_->push_back(std::move(*path));
+    GRAPEVINE_ASSIGN(auto&& path, ParseField(*name));
+    fields_->push_back(std::move(path));
   }
   return {};
 }
@@ -159,7 +150,7 @@ Result<void> Find::ReadFields(const Value& query) {
 
 Result<void> Find::Plan(const IndexWish& wish, std::span<const Index> indexes, bool allows_fallback) {
   if (std::ranges::any_of(indexes, [&](const Index& one) { return wish.Admits(one); })) {
-    if (auto good = CheckBesideIndexes(selector_); !good) return good;
+    GRAPEVINE_TRY(CheckBesideIndexes(selector_));
   }
   const Index* index = ChooseIndex(indexes, selector_, wish);
   const FieldRanges ranges = RangesOf(selector_, collator_);
@@ -171,11 +162,11 @@ Result<void> Find::Plan(const IndexWish& wish, std::span<const Index> indexes, b
     if (!missing_index_.empty())
       return Refuse("no_usable_index", "No index exists for this sort, try indexing by the sort fields.");
     const std::size_t choices = UsableIndexes(indexes, selector_, wish).size() + (can_use_keys ? 1 : 0);
-    if (auto good = CheckNoFallback(wish, index, choices); !good) return good;
+    GRAPEVINE_TRY(CheckNoFallback(wish, index, choices));
   }
   keys_ = KeysOf(selector_, collator_);
   if (index != nullptr) {
-    if (auto used = UseIndex(*index, ranges); !used) return used;
+    GRAPEVINE_TRY(UseIndex(*index, ranges));
   } else if (!sorts_by_id) {
     for (const std::string& name : wish.sort) order_.push_back(*ParseField(name));
   }
@@ -192,9 +183,7 @@ Result<void> Find::UseIndex(const Index& index, const FieldRanges& ranges) {
   has_index_ = true;
   index_name_ = index.name;
   if (index.filter) {
-    auto filter = Selector::Parse(*index.filter);
-    if (!filter) return std::unexpected(filter.error());
-    filter_ = std::move(*filter);
+    GRAPEVINE_ASSIGN(filter_, Selector::Parse(*index.filter));
   }
   for (const std::string& name : index.columns) order_.push_back(ParseField(name).value_or(FieldPath()));
   // CouchDB does not use the order of keys when it has an index, so a key range might leave out matching documents.

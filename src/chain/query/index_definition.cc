@@ -47,8 +47,8 @@ std::string MakeUpName(const Value& request) {
 }
 
 Result<void> CheckRequest(const Value& request) {
-  if (auto known = CheckKeys(request, {"index", "type", "name", "ddoc", "w", "partitioned"}); !known) return known;
-  if (auto positive = CheckPositive(request, "w"); !positive) return positive;
+  GRAPEVINE_TRY(CheckKeys(request, {"index", "type", "name", "ddoc", "w", "partitioned"}));
+  GRAPEVINE_TRY(CheckPositive(request, "w"));
   if (const Value* type = request.Find("type"); type != nullptr && !IsSame(*type, {std::string("json")})) {
     return Fail(ErrorCode::kInvalid, "it is of type {}, not \"json\"", Write(*type));
   }
@@ -71,17 +71,16 @@ Result<Index> ParseIndex(ByteView text) {
   const Value* definition = request ? request->Find("index") : nullptr;
   const Value* fields = definition == nullptr ? nullptr : definition->Find("fields");
   if (fields == nullptr) return Fail(ErrorCode::kInvalid, "it has no \"index\" with \"fields\"");
-  if (auto good = CheckRequest(*request); !good) return std::unexpected(good.error());
-  auto sort = ReadSort(*fields);
-  if (!sort) return std::unexpected(sort.error());
+  GRAPEVINE_TRY(CheckRequest(*request));
+  GRAPEVINE_ASSIGN(auto&& sort, ReadSort(*fields));
   const auto name_in = [&](ByteView key) {
     const Value* name = request->Find(key);
     return name == nullptr ? MakeUpName(*request) : *name->As<std::string>();
   };
-  Index index{.design = name_in("ddoc"), .name = name_in("name"), .columns = std::move(sort->fields)};
+  Index index{.design = name_in("ddoc"), .name = name_in("name"), .columns = std::move(sort.fields)};
   if (index.design.starts_with(kDesignPrefix)) index.design.erase(0, kDesignPrefix.size());
   if (const Value* filter = definition->Find("partial_filter_selector")) {
-    if (const auto selector = Selector::Parse(*filter); !selector) return std::unexpected(selector.error());
+    GRAPEVINE_TRY(Selector::Parse(*filter));
     if (!filter->As<Value::Object>()->empty()) index.filter = *filter;
   }
   return index;

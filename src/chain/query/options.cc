@@ -49,17 +49,16 @@ Result<Sort> ReadSort(const Value& sort) {
   if (fields == nullptr) {
     return Refuse("invalid_sort_json", "Sort must be an array of sort specs, not: {}", Write(sort));
   }
-  if (auto few = CheckFieldCount("sort", fields->size()); !few) return std::unexpected(few.error());
+  GRAPEVINE_TRY(CheckFieldCount("sort", fields->size()));
   Sort read;
   for (const Value& one : *fields) {
-    auto field = ReadSortField(one);
-    if (!field) return std::unexpected(field.error());
-    if (!read.fields.empty() && field->second != read.is_descending) {
+    GRAPEVINE_ASSIGN(auto&& field, ReadSortField(one));
+    if (!read.fields.empty() && field.second != read.is_descending) {
       return Refuse("unsupported_mixed_sort", "Sorts currently only support a single direction for all fields.");
     }
-    if (const auto path = ParseField(field->first); !path) return std::unexpected(path.error());
-    read.fields.push_back(std::move(field->first));
-    read.is_descending = field->second;
+    GRAPEVINE_TRY(ParseField(field.first));
+    read.fields.push_back(std::move(field.first));
+    read.is_descending = field.second;
   }
   return read;
 }
@@ -103,8 +102,8 @@ Result<void> CheckPositive(const Value& request, ByteView key) {
 }
 
 Result<void> CheckOtherOptions(const Value& query) {
-  if (auto good = CheckPartition(query); !good) return good;
-  if (auto good = CheckPositive(query, "r"); !good) return good;
+  GRAPEVINE_TRY(CheckPartition(query));
+  GRAPEVINE_TRY(CheckPositive(query, "r"));
   for (const ByteView key : {"conflicts", "update", "stable", "execution_stats", "allow_fallback"}) {
     const Value* value = query.Find(key);
     if (value != nullptr && value->As<bool>() == nullptr) {

@@ -51,8 +51,7 @@ std::string WithFirstCallout(std::string text) {
 void Pattern::Free::operator()(pcre2_real_code_8* code) const { pcre2_code_free(code); }
 
 Result<Pattern> Pattern::Compile(const std::string& text) {
-  const auto older = WithOlderMeaning(text);
-  if (!older) return std::unexpected(older.error());
+  GRAPEVINE_ASSIGN(const auto& older, WithOlderMeaning(text));
   const std::unique_ptr<pcre2_compile_context, decltype(&pcre2_compile_context_free)> context(
       pcre2_compile_context_create(nullptr), &pcre2_compile_context_free);
   pcre2_set_character_tables(context.get(), Latin1Tables());
@@ -67,7 +66,7 @@ Result<Pattern> Pattern::Compile(const std::string& text) {
                                       &place, context.get()));
     return pattern.code_ != nullptr;
   };
-  const std::string source = compile(*older, 0) ? *older : WithLiteralsEscaped(*older);
+  const std::string source = compile(older, 0) ? older : WithLiteralsEscaped(older);
   if (pattern.code_ != nullptr || compile(source, 0)) {
     pattern.is_long_ = !compile(source, PCRE2_AUTO_CALLOUT);
     if (pattern.is_long_) compile(WithFirstCallout(source), 0);  // takes less room

@@ -97,9 +97,8 @@ class SelectorParser {
     if (members->size() == 1) return ParseMember((*members)[0], field, is_negated);
     Condition all{.op = is_negated ? Operator::kOr : Operator::kAnd};
     for (const Member& member : *members) {
-      auto child = ParseMember(member, field, is_negated);
-      if (!child) return child;
-      all.children.push_back(std::move(*child));
+      GRAPEVINE_ASSIGN(auto&& child, ParseMember(member, field, is_negated));
+      all.children.push_back(std::move(child));
     }
     return all;
   }
@@ -126,32 +125,29 @@ class SelectorParser {
     if (name == "$not") return ParseNot(value, field, is_negated);
     if (name.starts_with('$')) return ParseOperator(name, value, field, is_negated);
     if (name.empty() && field.empty() && !is_for_elements_) return Parse(value, field, is_negated);
-    auto inner = ParseField(name);
-    if (!inner) return std::unexpected(inner.error());
-    if (auto kept = Keep(MemoryOfPath(field) + MemoryOfPath(*inner)); !kept) return std::unexpected(kept.error());
-    inner->insert(inner->begin(), field.begin(), field.end());
-    return Parse(value, *inner, is_negated);
+    GRAPEVINE_ASSIGN(auto&& inner, ParseField(name));
+    GRAPEVINE_TRY(Keep(MemoryOfPath(field) + MemoryOfPath(inner)));
+    inner.insert(inner.begin(), field.begin(), field.end());
+    return Parse(value, inner, is_negated);
   }
 
   Result<Condition> ParseNot(const Value& text, const FieldPath& field, bool is_negated) const {
     if (text.As<Value::Object>() == nullptr) return RefuseArgument("$not", text);
     if (!is_for_elements_) return Parse(text, field, !is_negated);
-    auto child = Parse(text, field, false);
-    if (!child) return child;
+    GRAPEVINE_ASSIGN(auto&& child, Parse(text, field, false));
     Condition opposite{.op = Operator::kNot};
-    opposite.children.push_back(std::move(*child));
+    opposite.children.push_back(std::move(child));
     return opposite;
   }
 
   Result<Condition> ParseList(const Member& member, const FieldPath& field, Operator op, bool is_negated) const {
     const auto* elements = member.value.As<Value::Array>();
     if (elements == nullptr) return RefuseArgument(member.name, member.value);
-    if (auto kept = Keep(sizeof(Condition)); !kept) return std::unexpected(kept.error());
+    GRAPEVINE_TRY(Keep(sizeof(Condition)));
     Condition list{.op = op};
     for (const Value& element : *elements) {
-      auto child = Parse(element, field, is_negated);
-      if (!child) return child;
-      list.children.push_back(std::move(*child));
+      GRAPEVINE_ASSIGN(auto&& child, Parse(element, field, is_negated));
+      list.children.push_back(std::move(child));
     }
     return list;
   }
@@ -166,7 +162,7 @@ class SelectorParser {
       if (!Takes(known.op, argument)) return RefuseArgument(name, argument);
       const std::size_t bytes =
           sizeof(Condition) + MemoryOfPath(field) + (IsForElements(known.op) ? 0 : MemoryOf(argument));
-      if (auto kept = Keep(bytes); !kept) return std::unexpected(kept.error());
+      GRAPEVINE_TRY(Keep(bytes));
       Condition condition{.op = is_negated ? known.opposite : known.op, .field = field};
       condition.is_inverted = is_negated && known.op == known.opposite;
       return Complete(std::move(condition), argument);
@@ -182,9 +178,8 @@ class SelectorParser {
   // Gives the condition its argument in the form that the operator needs.
   Result<Condition> Complete(Condition condition, const Value& argument) const {
     if (IsForElements(condition.op)) {
-      auto child = SelectorParser(true, memory_).Parse(argument, {}, false);
-      if (!child) return child;
-      condition.children.push_back(std::move(*child));
+      GRAPEVINE_ASSIGN(auto&& child, SelectorParser(true, memory_).Parse(argument, {}, false));
+      condition.children.push_back(std::move(child));
       return condition;
     }
     condition.argument = argument;
@@ -195,7 +190,7 @@ class SelectorParser {
       if (!pattern) {
         return Refuse("bad_arg", "Bad argument for operator $regex: {}: {}", Write(argument), pattern.error().message);
       }
-      if (auto kept = Keep(pattern->bytes()); !kept) return std::unexpected(kept.error());
+      GRAPEVINE_TRY(Keep(pattern->bytes()));
       condition.pattern = std::move(*pattern);
     }
     return condition;
@@ -217,9 +212,7 @@ Result<Selector> Selector::Parse(const Value& text) {
   Selector selector;
   if (members->empty()) return selector;
   Effort memory(kMaxBytes);
-  auto root = SelectorParser(false, memory).Parse(text, {}, false);
-  if (!root) return std::unexpected(root.error());
-  selector.root_ = std::move(*root);
+  GRAPEVINE_ASSIGN(selector.root_, SelectorParser(false, memory).Parse(text, {}, false));
   if (IsOfConditions(selector.root_.op)) {
     selector.is_void_ = selector.root_.children.empty();
   } else if (selector.root_.field.empty()) {

@@ -112,9 +112,8 @@ base::Result<std::optional<StandIn>> ChooseStandIn(const Find& find, std::span<c
   if (can_end_early && plans.size() == 1) return plans.front();
   for (const std::size_t max : kCountingRounds) {
     for (const StandIn& plan : plans) {
-      const auto entries = count(plan.range, max);
-      if (!entries) return std::unexpected(entries.error());
-      if (*entries < max) return plan;
+      GRAPEVINE_ASSIGN(const auto& entries, count(plan.range, max));
+      if (entries < max) return plan;
     }
   }
   // A wide range in another order is read whole before the first row, while a scan in the order of keys ends with the

@@ -33,23 +33,21 @@ Result<void> JudgeTransaction(const CheckedBlock& block, const Version& version,
   const bool is_configuration = transaction.results == nullptr;
   const ReadWriteSet configuration = is_configuration ? ConfigurationSet(transaction.configuration) : ReadWriteSet();
   const ReadWriteSet& set = is_configuration ? configuration : *transaction.results;
-  const auto checked = block.has_final_codes ? kValid : CheckAgainstState(set, state, database, changes.updates);
-  if (!checked) return std::unexpected(checked.error());
-  code = static_cast<char>(*checked);
-  if (*checked != kValid) return {};
+  GRAPEVINE_ASSIGN(const auto& checked,
+                   block.has_final_codes ? kValid : CheckAgainstState(set, state, database, changes.updates));
+  code = static_cast<char>(checked);
+  if (checked != kValid) return {};
   if (!is_configuration) AddHistory(set, version.transaction, changes.history);
   return AddWrites(set, version, state, changes.updates);
 }
 
 // Keys whose time is over, unless this block has written them again.
 Result<void> AddExpired(const StateReader& state, BlockChanges& changes) {
-  auto expiring = state.ExpiringAt(changes.number);
-  if (!expiring) return std::unexpected(expiring.error());
-  for (ExpiringKey& key : *expiring) {
+  GRAPEVINE_ASSIGN(auto&& expiring, state.ExpiringAt(changes.number));
+  for (ExpiringKey& key : expiring) {
     if (FindChange(changes.updates, key.chaincode, key.collection, key.key_hash)) continue;
-    const auto value = state.Get(HashedNamespace(key.chaincode, key.collection), key.key_hash);
-    if (!value) return std::unexpected(value.error());
-    if (*value && (*value)->version.block == key.written_in) changes.expired.push_back(std::move(key));
+    GRAPEVINE_ASSIGN(const auto& value, state.Get(HashedNamespace(key.chaincode, key.collection), key.key_hash));
+    if (value && value->version.block == key.written_in) changes.expired.push_back(std::move(key));
   }
   return {};
 }
@@ -57,12 +55,11 @@ Result<void> AddExpired(const StateReader& state, BlockChanges& changes) {
 Result<void> ScheduleExpiry(const BlockToLive& block_to_live, BlockChanges& changes) {
   for (const auto& [chaincode, of_chaincode] : changes.updates) {
     for (const auto& [collection, keys] : of_chaincode.collections) {
-      const auto lives = block_to_live(chaincode, collection);
-      if (!lives) return std::unexpected(lives.error());
-      if (*lives == 0 || *lives >= std::numeric_limits<std::uint64_t>::max() - changes.number) continue;
+      GRAPEVINE_ASSIGN(const auto& lives, block_to_live(chaincode, collection));
+      if (lives == 0 || lives >= std::numeric_limits<std::uint64_t>::max() - changes.number) continue;
       for (const ChangedKey& change : keys.All()) {
         if (change.is_deletion()) continue;
-        changes.expiring.emplace_back(changes.number + *lives + 1,
+        changes.expiring.emplace_back(changes.number + lives + 1,
                                       ExpiringKey{chaincode, collection, std::string(change.key), changes.number});
       }
     }

@@ -61,9 +61,7 @@ base::Result<void> MemoryState::Scan(base::ByteView name_space, base::ByteView s
 base::Result<std::vector<ExpiringKey>> MemoryState::ExpiringAt(std::uint64_t block) const {
   std::vector<ExpiringKey> keys;
   if (committed_ != nullptr) {
-    auto below = committed_->ExpiringAt(block);
-    if (!below) return below;
-    keys = std::move(*below);
+    GRAPEVINE_ASSIGN(keys, committed_->ExpiringAt(block));
   }
   if (const auto found = expiring_.find(block); found != expiring_.end()) {
     keys.insert(keys.end(), found->second.begin(), found->second.end());

@@ -32,10 +32,9 @@ void PutNamespacesWithMetadata(const Namespaces& namespaces, std::uint64_t heigh
 
 base::Result<std::optional<Namespaces>> ReadNamespacesWithMetadata(const base::KeyValueIndex& index,
                                                                    std::uint64_t height) {
-  const auto stored = index.Get(kMetadataKey);
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return height == 0 ? std::optional(Namespaces()) : std::nullopt;
-  ledger::ByteReader reader(**stored);
+  GRAPEVINE_ASSIGN(const auto& stored, index.Get(kMetadataKey));
+  if (!stored) return height == 0 ? std::optional(Namespaces()) : std::nullopt;
+  ledger::ByteReader reader(*stored);
   if (reader.Varint() != height) return std::nullopt;
   Namespaces namespaces;
   while (!reader.empty()) {

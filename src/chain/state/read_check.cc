@@ -124,9 +124,8 @@ class ReadChecker {
     const bool is_written = !collection || !collection->empty();
     for (const KeyRead& read : reads) {
       if (is_written && FindChange(batch_, name_space, collection.value_or(""), read.key)) return false;
-      const auto committed = state_.Get(collection ? ByteView(hashed) : name_space, read.key);
-      if (!committed) return std::unexpected(committed.error());
-      const auto version = *committed ? std::optional((*committed)->version) : std::nullopt;
+      GRAPEVINE_ASSIGN(const auto& committed, state_.Get(collection ? ByteView(hashed) : name_space, read.key));
+      const auto version = committed ? std::optional(committed->version) : std::nullopt;
       if (version != read.version) return false;
     }
     return true;
@@ -154,12 +153,10 @@ class ReadChecker {
       clear = !comparison.Add(key, value.version);
       return !clear;
     };
-    const auto scanned = ScanChanged(state_, changes, name_space, query.start_key, query.end_key, add);
-    if (!scanned) return std::unexpected(scanned.error());
+    GRAPEVINE_TRY(ScanChanged(state_, changes, name_space, query.start_key, query.end_key, add));
     if (!clear && !query.exhausted) {
-      const auto last = Latest(changes, name_space, query.end_key);
-      if (!last) return std::unexpected(last.error());
-      if (*last) add(query.end_key, **last);
+      GRAPEVINE_ASSIGN(const auto& last, Latest(changes, name_space, query.end_key));
+      if (last) add(query.end_key, *last);
     }
     if (*comparison.undefined() != '\0') return Fail(ErrorCode::kInvalid, "{}", comparison.undefined());
     return !clear && comparison.Finish();
@@ -183,16 +180,13 @@ class ReadChecker {
 Result<std::uint8_t> CheckReads(const ReadWriteSet& set, const StateReader& state, const UpdateBatch& batch) {
   const ReadChecker checker(state, batch);
   for (const NamespaceSet& part : set.namespaces) {
-    const auto reads = checker.SameReads(part.name, std::nullopt, part.reads);
-    if (!reads) return std::unexpected(reads.error());
-    if (!*reads) return kMvccReadConflict;
-    const auto ranges = checker.SameRanges(part.name, part.range_queries);
-    if (!ranges) return std::unexpected(ranges.error());
-    if (!*ranges) return kPhantomReadConflict;
+    GRAPEVINE_ASSIGN(const auto& reads, checker.SameReads(part.name, std::nullopt, part.reads));
+    if (!reads) return kMvccReadConflict;
+    GRAPEVINE_ASSIGN(const auto& ranges, checker.SameRanges(part.name, part.range_queries));
+    if (!ranges) return kPhantomReadConflict;
     for (const CollectionSet& collection : part.collections) {
-      const auto hashed = checker.SameReads(part.name, collection.name, collection.reads);
-      if (!hashed) return std::unexpected(hashed.error());
-      if (!*hashed) return kMvccReadConflict;
+      GRAPEVINE_ASSIGN(const auto& hashed, checker.SameReads(part.name, collection.name, collection.reads));
+      if (!hashed) return kMvccReadConflict;
     }
   }
   return kValid;

@@ -67,12 +67,10 @@ class StateReader {
   // Returns the metadata of a key, empty if it has none or does not exist. Most namespaces have no metadata at all, and
   // then the key is not read.
   base::Result<std::string> MetadataOf(base::ByteView name_space, base::ByteView key) const {
-    const auto may_have = MayHaveMetadata(name_space);
-    if (!may_have) return std::unexpected(may_have.error());
-    if (!*may_have) return std::string();
-    auto value = Get(name_space, key);
-    if (!value) return std::unexpected(value.error());
-    return *value ? std::move((*value)->metadata) : std::string();
+    GRAPEVINE_ASSIGN(const auto& may_have, MayHaveMetadata(name_space));
+    if (!may_have) return std::string();
+    GRAPEVINE_ASSIGN(auto&& value, Get(name_space, key));
+    return value ? std::move(value->metadata) : std::string();
   }
 };
 

@@ -107,20 +107,18 @@ void VisitBlock(const BlockChanges& block, std::uint64_t savepoint, const base::
 // height after `batch`.
 Result<void> NoteSnapshotMetadata(const base::KeyValueIndex& index, const UpdateBatch& values, std::uint64_t height,
                                   base::IndexBatch& batch) {
-  auto namespaces = ReadNamespacesWithMetadata(index, 0);
-  if (!namespaces) return std::unexpected(namespaces.error());
-  if (!*namespaces) return {};
-  AddNamespacesWithMetadata(values, **namespaces);
-  PutNamespacesWithMetadata(**namespaces, height, batch);
+  GRAPEVINE_ASSIGN(auto&& namespaces, ReadNamespacesWithMetadata(index, 0));
+  if (!namespaces) return {};
+  AddNamespacesWithMetadata(values, *namespaces);
+  PutNamespacesWithMetadata(*namespaces, height, batch);
   return {};
 }
 
 }  // namespace
 
 Result<void> StateStore::Open() {
-  const auto format = index_.Get(kFormatKey);
-  if (!format) return std::unexpected(format.error());
-  if (*format == kFormat) return {};
+  GRAPEVINE_ASSIGN(const auto& format, index_.Get(kFormatKey));
+  if (format == kFormat) return {};
   bool empty = true;
   const auto scanned = index_.Scan({}, [&](ByteView, ByteView) {
     empty = false;
@@ -137,34 +135,31 @@ Result<void> StateStore::Open() {
 }
 
 Result<std::optional<Savepoint>> StateStore::ReadSavepoint() const {
-  const auto value = index_.Get(kSavepointKey);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  auto savepoint = DecodeSavepoint(**value);
+  GRAPEVINE_ASSIGN(const auto& value, index_.Get(kSavepointKey));
+  if (!value) return std::nullopt;
+  auto savepoint = DecodeSavepoint(*value);
   if (!savepoint) return Damaged(kSavepointKey);
   return savepoint;
 }
 
 Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync, base::IndexBatch batch) {
   if (blocks.empty()) return {};
-  const auto savepoint = ReadSavepoint();
-  if (!savepoint) return std::unexpected(savepoint.error());
-  std::uint64_t next = *savepoint ? (*savepoint)->block + 1 : 0;
-  auto with_metadata = ReadNamespacesWithMetadata(index_, next);
-  if (!with_metadata) return std::unexpected(with_metadata.error());
+  GRAPEVINE_ASSIGN(const auto& savepoint, ReadSavepoint());
+  std::uint64_t next = savepoint ? savepoint->block + 1 : 0;
+  GRAPEVINE_ASSIGN(auto&& with_metadata, ReadNamespacesWithMetadata(index_, next));
   for (const BlockChanges& block : blocks) {
     if (block.number != next) {
       return Fail(ErrorCode::kInternal, "block {} comes where the world state needs block {}", block.number, next);
     }
     ++next;
-    if (*with_metadata) AddNamespacesWithMetadata(block.updates, **with_metadata);
+    if (with_metadata) AddNamespacesWithMetadata(block.updates, *with_metadata);
     const auto done = index_.Scan(ExpiryPrefix(block.number), [&](ByteView key, ByteView) {
       batch.Delete(std::string(key));
       return true;
     });
     if (!done) return done;
   }
-  if (*with_metadata) PutNamespacesWithMetadata(**with_metadata, next, batch);
+  if (with_metadata) PutNamespacesWithMetadata(*with_metadata, next, batch);
   batch.Put(std::string(kSavepointKey),
             EncodeSavepoint({blocks.back().number, blocks.back().block_hash, blocks.back().commit_hash}));
   const auto changes = [&](const base::VisitChange& visit) {
@@ -178,7 +173,7 @@ Result<void> StateStore::AddSnapshot(const SnapshotPart& part) {
   // The store must not open until it is complete.
   base::IndexBatch batch;
   batch.Delete(std::string(kFormatKey));
-  if (auto noted = NoteSnapshotMetadata(index_, part.values, 0, batch); !noted) return noted;
+  GRAPEVINE_TRY(NoteSnapshotMetadata(index_, part.values, 0, batch));
   for (const std::string& id : part.transaction_ids) batch.Put(SnapshotIdKey(id), {});
   for (const CollectionPackage& package : part.collections) {
     std::string key = CollectionsPrefix(package.chaincode);
@@ -205,7 +200,7 @@ Result<void> StateStore::FinishSnapshot(const Savepoint& savepoint) {
   base::IndexBatch batch;
   batch.Put(std::string(kFormatKey), std::string(kFormat));
   batch.Put(std::string(kSavepointKey), EncodeSavepoint(savepoint));
-  if (auto noted = NoteSnapshotMetadata(index_, {}, savepoint.block + 1, batch); !noted) return noted;
+  GRAPEVINE_TRY(NoteSnapshotMetadata(index_, {}, savepoint.block + 1, batch));
   return index_.Write(batch, true);
 }
 
@@ -215,7 +210,7 @@ Result<void> StateStore::Clear() {
   base::IndexBatch batch;
   batch.Delete(std::string(kFormatKey));
   while (!batch.changes.empty()) {
-    if (auto written = index_.Write(batch, true); !written) return written;
+    GRAPEVINE_TRY(index_.Write(batch, true));
     batch.changes.clear();
     const auto scanned = index_.Scan({}, [&](ByteView key, ByteView) {
       batch.Delete(std::string(key));
@@ -229,10 +224,9 @@ Result<void> StateStore::Clear() {
 Result<std::optional<StoredValue>> StateStore::Get(ByteView name_space, ByteView key) const {
   std::string full_key = DataPrefix(name_space);
   full_key += key;
-  const auto value = index_.Get(full_key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  auto decoded = DecodeValue(**value);
+  GRAPEVINE_ASSIGN(const auto& value, index_.Get(full_key));
+  if (!value) return std::nullopt;
+  auto decoded = DecodeValue(*value);
   if (!decoded) return Damaged(full_key);
   return decoded;
 }
@@ -295,19 +289,16 @@ Result<std::vector<ExpiringKey>> StateStore::ExpiringAt(std::uint64_t block) con
 }
 
 Result<bool> StateStore::MayHaveMetadata(ByteView name_space) const {
-  const auto savepoint = ReadSavepoint();
-  if (!savepoint) return std::unexpected(savepoint.error());
-  const auto namespaces = ReadNamespacesWithMetadata(index_, *savepoint ? (*savepoint)->block + 1 : 0);
-  if (!namespaces) return std::unexpected(namespaces.error());
-  return !*namespaces || (*namespaces)->contains(name_space);
+  GRAPEVINE_ASSIGN(const auto& savepoint, ReadSavepoint());
+  GRAPEVINE_ASSIGN(const auto& namespaces, ReadNamespacesWithMetadata(index_, savepoint ? savepoint->block + 1 : 0));
+  return !namespaces || namespaces->contains(name_space);
 }
 
 Result<std::optional<BlockVerdict>> StateStore::VerdictOf(std::uint64_t block) const {
   const std::string key = BlockKey(block);
-  const auto value = index_.Get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  auto verdict = DecodeValidationResults(**value);
+  GRAPEVINE_ASSIGN(const auto& value, index_.Get(key));
+  if (!value) return std::nullopt;
+  auto verdict = DecodeValidationResults(*value);
   if (!verdict) return Damaged(key);
   return verdict;
 }
@@ -327,9 +318,8 @@ Result<std::vector<BlockVerdict>> StateStore::VerdictsFrom(std::uint64_t first, 
 }
 
 Result<bool> StateStore::HasSnapshotId(ByteView transaction_id) const {
-  const auto found = index_.Get(SnapshotIdKey(transaction_id));
-  if (!found) return std::unexpected(found.error());
-  return found->has_value();
+  GRAPEVINE_ASSIGN(const auto& found, index_.Get(SnapshotIdKey(transaction_id)));
+  return found.has_value();
 }
 
 Result<void> StateStore::ScanSnapshotIds(ByteView after, const std::function<bool(ByteView)>& visit) const {

@@ -119,9 +119,8 @@ Result<void> AddOutcome(const KeyName& name, const KeyOperations& operations, co
     const auto metadata = PreviousMetadata(name, state, batch);
     return metadata ? stay_alive(operations.value, *metadata) : std::unexpected(metadata.error());
   }
-  const auto previous = Previous(name, state, batch);
-  if (!previous) return std::unexpected(previous.error());
-  return *previous ? stay_alive((*previous)->value, operations.Metadata()) : Result<void>();
+  GRAPEVINE_ASSIGN(const auto& previous, Previous(name, state, batch));
+  return previous ? stay_alive(previous->value, operations.Metadata()) : Result<void>();
 }
 
 }  // namespace
@@ -132,8 +131,7 @@ Result<void> AddWrites(const ReadWriteSet& set, const Version& version, const St
     KeyChanges keys;
     for (std::span<const KeyOperation> rest = list; !rest.empty();) {
       const KeyOperations of_key = TakeKeyOperations(rest);
-      auto added = AddOutcome({name_space, collection, of_key.key}, of_key, version, state, batch, keys);
-      if (!added) return added;
+      GRAPEVINE_TRY(AddOutcome({name_space, collection, of_key.key}, of_key, version, state, batch, keys));
     }
     if (keys.empty()) continue;
     NamespaceChanges& changes = batch[std::string(name_space)];

@@ -59,12 +59,11 @@ Result<void> MatchRecordedHash(const ParsedBlock& block, state::StateDatabase da
 
 Result<msp::ChannelConfigPtr> ConfigurationIn(const state::StateReader& state, std::string channel_id,
                                               msp::ChannelConfig::Relatives relatives) {
-  const auto stored = state.Get({}, state::kConfigurationKey);
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) {
+  GRAPEVINE_ASSIGN(const auto& stored, state.Get({}, state::kConfigurationKey));
+  if (!stored) {
     return Fail(ErrorCode::kNotFound, "the world state of channel '{}' has no configuration", channel_id);
   }
-  return msp::ChannelConfig::FromEnvelope(std::move(channel_id), (*stored)->value, relatives);
+  return msp::ChannelConfig::FromEnvelope(std::move(channel_id), stored->value, relatives);
 }
 
 struct ChainJudge::Step {
@@ -100,20 +99,17 @@ void ChainJudge::Use(msp::ChannelConfigPtr config) {
 
 Result<state::BlockChanges> ChainJudge::Judge(const base::Bytes& block) {
   if (position_.height == 0) return ValidateGenesis(block);
-  auto prepared = PreparedBlock::Parse(block, position_.config);
-  if (!prepared) return std::unexpected(prepared.error());
-  prepared->CheckSignatures(checker_);
-  return Judge(*prepared);
+  GRAPEVINE_ASSIGN(auto&& prepared, PreparedBlock::Parse(block, position_.config));
+  prepared.CheckSignatures(checker_);
+  return Judge(prepared);
 }
 
 Result<state::BlockChanges> ChainJudge::ValidateGenesis(const base::Bytes& block) {
-  auto config = msp::ChannelConfig::FromBlock(block);
-  if (!config) return std::unexpected(config.error());
-  const auto parsed = ParsedBlock::Parse(block);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (parsed->number() != 0) return Fail(ErrorCode::kInvalid, "expected block 0, got block {}", parsed->number());
-  Use(std::move(*config));
-  return Apply(*parsed, {Code::kValid});
+  GRAPEVINE_ASSIGN(auto&& config, msp::ChannelConfig::FromBlock(block));
+  GRAPEVINE_ASSIGN(const auto& parsed, ParsedBlock::Parse(block));
+  if (parsed.number() != 0) return Fail(ErrorCode::kInvalid, "expected block 0, got block {}", parsed.number());
+  Use(std::move(config));
+  return Apply(parsed, {Code::kValid});
 }
 
 Result<state::BlockChanges> ChainJudge::Judge(const PreparedBlock& prepared) {
@@ -142,7 +138,7 @@ Result<std::vector<PolicyFailure>> ChainJudge::FindPolicyFailures(const Prepared
                                                                   std::span<const std::size_t> transactions) {
   Step step(block, rules_, state_, *definitions_, *policies_);
   for (const std::size_t index : transactions) {
-    if (auto validated = ValidateTransaction(step, index); !validated) return std::unexpected(validated.error());
+    GRAPEVINE_TRY(ValidateTransaction(step, index));
   }
   return step.endorsements.TakeFailures();
 }
@@ -170,15 +166,11 @@ Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
     if (const auto follows = msp::CheckNextConfig(*position_.config, transaction.data); !follows) {
       return Fail(ErrorCode::kInvalid, "{}", follows.error().message);
     }
-    auto config = NextConfiguration(transaction);
-    if (!config) return std::unexpected(config.error());
-    step.next_config = std::move(*config);
+    GRAPEVINE_ASSIGN(step.next_config, NextConfiguration(transaction));
     code = Code::kValid;
     return {};
   }
-  const auto validated = ValidateEndorserTransaction(step, index);
-  if (!validated) return std::unexpected(validated.error());
-  code = *validated;
+  GRAPEVINE_ASSIGN(code, ValidateEndorserTransaction(step, index));
   return {};
 }
 
@@ -197,9 +189,8 @@ Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& t
 
 Result<Code> ChainJudge::ValidateEndorserTransaction(Step& step, std::size_t index) {
   const Transaction& transaction = step.prepared.block.transactions[index];
-  const auto known = find_id_(transaction.id, position_.height);
-  if (!known) return std::unexpected(known.error());
-  if (*known) {
+  GRAPEVINE_ASSIGN(const auto& known, find_id_(transaction.id, position_.height));
+  if (known) {
     step.endorsements.NoteDuplicate(index);
     return Code::kDuplicateId;
   }
@@ -217,25 +208,21 @@ Result<Code> ChainJudge::ValidateEndorserTransaction(Step& step, std::size_t ind
 }
 
 Result<Code> ChainJudge::ValidateNamespace(Step& step, std::size_t index, ByteView name_space) {
-  const auto definition = definitions_->Find(name_space);
-  if (!definition) return std::unexpected(definition.error());
-  if (*definition == nullptr) return Code::kInvalidChaincode;
+  GRAPEVINE_ASSIGN(const auto& definition, definitions_->Find(name_space));
+  if (definition == nullptr) return Code::kInvalidChaincode;
   msp::PolicyPtr policy;
   if (name_space == kLifecycleNamespace) {
     policy = policies_->Lifecycle();
   } else {
-    if ((*definition)->plugin.empty() || (*definition)->policy.empty()) return Code::kInvalidChaincode;
-    if ((*definition)->plugin != kBuiltInPlugin) {
+    if (definition->plugin.empty() || definition->policy.empty()) return Code::kInvalidChaincode;
+    if (definition->plugin != kBuiltInPlugin) {
       return Fail(ErrorCode::kInvalid, "chaincode '{}' is validated by the plugin '{}', which is not here", name_space,
-                  (*definition)->plugin);
+                  definition->plugin);
     }
-    auto resolved = policies_->Application((*definition)->policy);
-    if (!resolved) return std::unexpected(resolved.error());
-    policy = std::move(*resolved);
+    GRAPEVINE_ASSIGN(policy, policies_->Application(definition->policy));
   }
-  const auto may_write = step.endorsements.MayWrite(index, name_space, **definition, policy);
-  if (!may_write) return std::unexpected(may_write.error());
-  return *may_write ? Code::kValid : Code::kEndorsementPolicyFailure;
+  GRAPEVINE_ASSIGN(const auto& may_write, step.endorsements.MayWrite(index, name_space, *definition, policy));
+  return may_write ? Code::kValid : Code::kEndorsementPolicyFailure;
 }
 
 // Fails if a transaction, even an invalid one, writes to a collection that does not exist. It would be undefined which
@@ -307,7 +294,7 @@ Result<state::BlockChanges> ChainJudge::Replay(const ParsedBlock& block) {
   }
   auto changes = ChangesOf(checked);
   if (!changes) return changes;
-  if (auto same = MatchRecordedHash(block, database_, *changes); !same) return std::unexpected(same.error());
+  GRAPEVINE_TRY(MatchRecordedHash(block, database_, *changes));
   Advance(*changes);
   if (next_config != nullptr) Use(std::move(next_config));
   return changes;

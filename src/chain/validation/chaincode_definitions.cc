@@ -52,20 +52,18 @@ bool ChangesDefinitions(const state::UpdateBatch& changes) {
 Result<const ChaincodeDefinition*> ChaincodeDefinitions::Find(ByteView chaincode) {
   auto known = known_.find(chaincode);
   if (known == known_.end()) {
-    auto read = Read(chaincode);
-    if (!read) return std::unexpected(read.error());
+    GRAPEVINE_ASSIGN(auto&& read, Read(chaincode));
     if (known_.size() >= kMaxKnown) known_.clear();
-    known = known_.emplace(chaincode, std::move(*read)).first;
+    known = known_.emplace(chaincode, std::move(read)).first;
   }
   return known->second ? &*known->second : nullptr;
 }
 
 Result<std::uint64_t> ChaincodeDefinitions::BlockToLive(ByteView chaincode, ByteView collection) {
-  const auto definition = Find(chaincode);
-  if (!definition) return std::unexpected(definition.error());
-  if (*definition == nullptr) return 0;
-  const auto found = (*definition)->collections->find(collection);
-  return found == (*definition)->collections->end() ? 0 : found->second.block_to_live;
+  GRAPEVINE_ASSIGN(const auto& definition, Find(chaincode));
+  if (definition == nullptr) return 0;
+  const auto found = definition->collections->find(collection);
+  return found == definition->collections->end() ? 0 : found->second.block_to_live;
 }
 
 void ChaincodeDefinitions::Forget(const state::UpdateBatch& changes) {
@@ -84,18 +82,17 @@ Result<std::optional<ChaincodeDefinition>> ChaincodeDefinitions::Read(ByteView c
 }
 
 Result<std::string> ChaincodeDefinitions::Value(ByteView name_space, const std::string& key) const {
-  auto value = state_.Get(name_space, key);
-  if (!value) return std::unexpected(value.error());
-  return *value ? std::move((*value)->value) : std::string();
+  GRAPEVINE_ASSIGN(auto&& value, state_.Get(name_space, key));
+  return value ? std::move(value->value) : std::string();
 }
 
 // Reads a field of a definition; empty if it does not exist. An integer is returned in decimal.
 Result<std::string> ChaincodeDefinitions::ReadField(ByteView chaincode, const char* name, std::uint32_t type) const {
-  const auto value = Value(kLifecycleNamespace, "namespaces/fields/" + std::string(chaincode) + "/" + name);
-  if (!value) return value;
+  GRAPEVINE_ASSIGN(const auto& value,
+                   Value(kLifecycleNamespace, "namespaces/fields/" + std::string(chaincode) + "/" + name));
   std::uint32_t arm = 0;
   std::string content;
-  const bool read = ReadFields(*value, [&](const wire::Field& field) {
+  const bool read = ReadFields(value, [&](const wire::Field& field) {
     if (field.IsVarint(kInteger) || field.IsBytes(kBytes) || field.IsBytes(kText)) {
       arm = field.number;
       content = arm == kInteger ? std::to_string(static_cast<std::int64_t>(field.integer)) : std::string(field.bytes);
@@ -107,11 +104,10 @@ Result<std::string> ChaincodeDefinitions::ReadField(ByteView chaincode, const ch
 }
 
 Result<std::optional<ChaincodeDefinition>> ChaincodeDefinitions::ReadLifecycle(ByteView chaincode) const {
-  const auto metadata = Value(kLifecycleNamespace, "namespaces/metadata/" + std::string(chaincode));
-  if (!metadata) return std::unexpected(metadata.error());
-  if (metadata->empty()) return std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& metadata, Value(kLifecycleNamespace, "namespaces/metadata/" + std::string(chaincode)));
+  if (metadata.empty()) return std::nullopt;
   ByteView type;
-  const bool read = ReadFields(*metadata, [&](const wire::Field& field) {
+  const bool read = ReadFields(metadata, [&](const wire::Field& field) {
     ByteView unused;
     if (field.IsBytes(1)) return ReadText(field, type);
     return !field.IsBytes(2) || ReadText(field, unused);
@@ -122,9 +118,7 @@ Result<std::optional<ChaincodeDefinition>> ChaincodeDefinitions::ReadLifecycle(B
   constexpr std::pair<const char*, std::uint32_t> kFields[] = {
       {"Sequence", kInteger}, {"EndorsementInfo", kBytes}, {"ValidationInfo", kBytes}, {"Collections", kBytes}};
   for (std::size_t i = 0; i < std::size(kFields); ++i) {
-    auto field = ReadField(chaincode, kFields[i].first, kFields[i].second);
-    if (!field) return std::unexpected(field.error());
-    fields[i] = std::move(*field);
+    GRAPEVINE_ASSIGN(fields[i], ReadField(chaincode, kFields[i].first, kFields[i].second));
   }
   ByteView unused;
   const bool endorsement = ReadFields(fields[1], [&](const wire::Field& field) {
@@ -151,17 +145,15 @@ Result<std::optional<ChaincodeDefinition>> ChaincodeDefinitions::ReadLegacy(Byte
                 "CouchDB has no keys like the chaincode's name '{}': the protocol does not define what follows",
                 chaincode);
   }
-  const auto value = Value(kLegacyNamespace, std::string(chaincode));
-  if (!value) return std::unexpected(value.error());
-  if (value->empty()) return std::nullopt;
-  const auto entry = ParseLegacyChaincode(*value);
+  GRAPEVINE_ASSIGN(const auto& value, Value(kLegacyNamespace, std::string(chaincode)));
+  if (value.empty()) return std::nullopt;
+  const auto entry = ParseLegacyChaincode(value);
   if (!entry) {
     if (legacy_only_) return std::nullopt;
     return Undecodable(chaincode, "the entry in lscc");
   }
-  const auto package = Value(kLegacyNamespace, std::string(chaincode) + "~collection");
-  if (!package) return std::unexpected(package.error());
-  auto collections = ShareCollections(*package);
+  GRAPEVINE_ASSIGN(const auto& package, Value(kLegacyNamespace, std::string(chaincode) + "~collection"));
+  auto collections = ShareCollections(package);
   if (!collections) return Undecodable(chaincode, "the collections");
   ChaincodeDefinition definition{.is_legacy = true,
                                  .plugin = std::string(entry->plugin),

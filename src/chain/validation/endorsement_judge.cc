@@ -29,7 +29,7 @@ struct EndorsementJudge::Question {
   // Each policy is asked once.
   Result<bool> Satisfies(const msp::PolicyPtr& asked) {
     if (std::ranges::find(satisfied, asked) != satisfied.end()) return true;
-    if (auto decided = CheckDecided(*asked, manager, signers); !decided) return std::unexpected(decided.error());
+    GRAPEVINE_TRY(CheckDecided(*asked, manager, signers));
     if (!asked->EvaluateSigners(signers.endorsers)) return false;
     satisfied.push_back(asked);
     return true;
@@ -120,24 +120,21 @@ Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collecti
   question.collection = collection;
   question.key = key;
   question.owner = PolicyFailure::Kind::kChangedKey;
-  const auto changed = HasNewPolicy(question, collection, key);
-  if (!changed) return changed;
-  if (*changed) return false;
-  const auto own_policy = PolicyOfKey(question.name_space, collection, key);
-  if (!own_policy) return std::unexpected(own_policy.error());
-  if (!own_policy->empty()) {
-    if (rules_ >= Rules::kV2_0 && !msp::IsSignaturePolicy(*own_policy)) {
+  GRAPEVINE_ASSIGN(const auto& changed, HasNewPolicy(question, collection, key));
+  if (changed) return false;
+  GRAPEVINE_ASSIGN(const auto& own_policy, PolicyOfKey(question.name_space, collection, key));
+  if (!own_policy.empty()) {
+    if (rules_ >= Rules::kV2_0 && !msp::IsSignaturePolicy(own_policy)) {
       return Fail(ErrorCode::kInvalid, "it writes a key whose own policy does not decode");
     }
     question.owner = PolicyFailure::Kind::kKey;
-    return question.Satisfies(policies_.Signature(*own_policy));
+    return question.Satisfies(policies_.Signature(own_policy));
   }
   question.owner = PolicyFailure::Kind::kChaincode;
   if (collection.empty() || rules_ < Rules::kV2_0) return question.Satisfies(question.policy);
-  const auto policy = PolicyOfCollection(question, collection);
-  if (!policy) return std::unexpected(policy.error());
-  if (*policy != nullptr) question.owner = PolicyFailure::Kind::kCollection;
-  return question.Satisfies(*policy != nullptr ? *policy : question.policy);
+  GRAPEVINE_ASSIGN(const auto& policy, PolicyOfCollection(question, collection));
+  if (policy != nullptr) question.owner = PolicyFailure::Kind::kCollection;
+  return question.Satisfies(policy != nullptr ? policy : question.policy);
 }
 
 Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView collection, ByteView key) const {

@@ -92,10 +92,9 @@ class DeploymentJudge {
         written->version != invocation.chaincode.chaincode_id().version()) {
       return false;
     }
-    const auto deployed = state_.Get(kLegacyNamespace, name);
-    if (!deployed) return std::unexpected(deployed.error());
-    if (deployed->has_value() != invocation.is_upgrade()) return false;
-    const ByteView entry = *deployed ? ByteView((*deployed)->value) : ByteView();
+    GRAPEVINE_ASSIGN(const auto& deployed, state_.Get(kLegacyNamespace, name));
+    if (deployed.has_value() != invocation.is_upgrade()) return false;
+    const ByteView entry = deployed ? ByteView(deployed->value) : ByteView();
     const auto before = ParseLegacyChaincode(entry);
     if (!before) return base::Fail(base::ErrorCode::kInvalid, "the entry of '{}' in lscc does not decode", name);
     if (invocation.is_upgrade() && before->version == written->version) return false;
@@ -135,17 +134,16 @@ class DeploymentJudge {
     const bool has_second = set.writes.size() == 2;
     if (set.writes.size() > 2 || (has_second && set.writes[1].key != key)) return false;
     if (invocation.collections() != (has_second ? set.writes[1].value : ByteView())) return false;
-    const auto stored = state_.Get(kLegacyNamespace, key);
-    if (!stored) return std::unexpected(stored.error());
-    if (!invocation.is_upgrade() && *stored) return false;
+    GRAPEVINE_ASSIGN(const auto& stored, state_.Get(kLegacyNamespace, key));
+    if (!invocation.is_upgrade() && stored) return false;
     if (invocation.arguments.size() <= 5) return true;
     CollectionConfigPackage collections;
     if (!Parse(invocation.collections(), collections)) return false;
     if (rules_.rules < Rules::kV1_2) return true;
     const auto good = AreGood(collections);
-    if (!good || !*good || !invocation.is_upgrade() || !*stored) return good;
+    if (!good || !*good || !invocation.is_upgrade() || !stored) return good;
     CollectionConfigPackage before;
-    if (!Parse((*stored)->value, before)) {
+    if (!Parse(stored->value, before)) {
       return base::Fail(base::ErrorCode::kInvalid, "the collections in '{}' of lscc do not decode", key);
     }
     return Keeps(collections, before);
@@ -194,10 +192,10 @@ Result<LegacyDeployment> JudgeDeployment(const Transaction& transaction, const T
                                          PolicyResolver& policies) {
   const auto invocation = ReadInvocation(transaction.proposal, rules.has_private_data);
   if (!invocation) return LegacyDeployment{};
-  const auto allowed = DeploymentJudge(transaction, signers, rules, state, policies).Judge(*invocation);
-  if (!allowed) return std::unexpected(allowed.error());
-  if (!*allowed || !invocation->is_upgrade() || invocation->chaincode.type() != kGolang) {
-    return LegacyDeployment{*allowed, {}};
+  GRAPEVINE_ASSIGN(const auto& allowed,
+                   DeploymentJudge(transaction, signers, rules, state, policies).Judge(*invocation));
+  if (!allowed || !invocation->is_upgrade() || invocation->chaincode.type() != kGolang) {
+    return LegacyDeployment{allowed, {}};
   }
   return LegacyDeployment{true, invocation->chaincode.chaincode_id().name()};
 }

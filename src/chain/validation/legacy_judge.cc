@@ -60,29 +60,26 @@ Result<Code> LegacyJudge::Judge(std::size_t transaction) {
 
 Result<Code> LegacyJudge::JudgeNamespace(std::size_t transaction, ByteView name_space) {
   if (IsSystemChaincode(name_space)) return JudgeSystemChaincode(transaction, name_space);
-  const auto definition = definitions_.Find(name_space);
-  if (!definition) return std::unexpected(definition.error());
-  if (*definition == nullptr || (*definition)->plugin.empty() || (*definition)->policy.empty()) {
+  GRAPEVINE_ASSIGN(const auto& definition, definitions_.Find(name_space));
+  if (definition == nullptr || definition->plugin.empty() || definition->policy.empty()) {
     return Code::kInvalidOtherReason;
   }
   const ChaincodeId& invoked = *block_.block.transactions[transaction].chaincode;
-  if (name_space == invoked.name && (*definition)->version != invoked.version) return Code::kExpiredChaincode;
-  if ((*definition)->plugin != kBuiltInPlugin) {
+  if (name_space == invoked.name && definition->version != invoked.version) return Code::kExpiredChaincode;
+  if (definition->plugin != kBuiltInPlugin) {
     return base::Fail(base::ErrorCode::kInvalid, "chaincode '{}' is validated by the plugin '{}', which is not here",
-                      name_space, (*definition)->plugin);
+                      name_space, definition->plugin);
   }
-  const msp::PolicyPtr policy = policies_.Signature((*definition)->policy);
-  const auto may_write = endorsements_.MayWrite(transaction, name_space, **definition, policy);
-  if (!may_write) return std::unexpected(may_write.error());
-  return *may_write ? Code::kValid : Code::kEndorsementPolicyFailure;
+  const msp::PolicyPtr policy = policies_.Signature(definition->policy);
+  GRAPEVINE_ASSIGN(const auto& may_write, endorsements_.MayWrite(transaction, name_space, *definition, policy));
+  return may_write ? Code::kValid : Code::kEndorsementPolicyFailure;
 }
 
 Result<Code> LegacyJudge::JudgeSystemChaincode(std::size_t transaction, ByteView chaincode) {
   ChaincodeDefinition no_collections;
   no_collections.is_legacy = true;
-  const auto may_write = endorsements_.MayWrite(transaction, chaincode, no_collections, AnyMember());
-  if (!may_write) return std::unexpected(may_write.error());
-  if (!*may_write) return Code::kEndorsementPolicyFailure;
+  GRAPEVINE_ASSIGN(const auto& may_write, endorsements_.MayWrite(transaction, chaincode, no_collections, AnyMember()));
+  if (!may_write) return Code::kEndorsementPolicyFailure;
   if (chaincode != kLegacyNamespace) return Code::kValid;
   auto deployment = JudgeDeployment(block_.block.transactions[transaction], block_.signers[transaction],
                                     {rules_, has_private_data_}, state_, policies_);

@@ -50,9 +50,8 @@ const PolicyPtr& PolicyResolver::Remember(Known& known, ByteView policy, PolicyP
 
 Result<PolicyPtr> PolicyResolver::Application(ByteView policy) {
   if (const auto known = application_.find(policy); known != application_.end()) return known->second;
-  auto made = MakeApplication(policy);
-  if (!made) return made;
-  return Remember(application_, policy, std::move(*made));
+  GRAPEVINE_ASSIGN(auto&& made, MakeApplication(policy));
+  return Remember(application_, policy, std::move(made));
 }
 
 Result<PolicyPtr> PolicyResolver::MakeApplication(ByteView policy) {

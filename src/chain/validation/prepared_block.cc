@@ -19,9 +19,8 @@ Rules RulesOf(const msp::ChannelConfig& config) {
 }
 
 base::Result<PreparedBlock> PreparedBlock::Parse(const msp::Block& block, msp::ChannelConfigPtr config) {
-  auto parsed = ParsedBlock::Parse(block, RulesOf(*config));
-  if (!parsed) return std::unexpected(parsed.error());
-  PreparedBlock prepared{std::move(*parsed), std::move(config), {}};
+  GRAPEVINE_ASSIGN(auto&& parsed, ParsedBlock::Parse(block, RulesOf(*config)));
+  PreparedBlock prepared{std::move(parsed), std::move(config), {}};
   prepared.signers.resize(prepared.block.transactions.size());
   return prepared;
 }

@@ -38,15 +38,14 @@ base::Result<base::ByteView> TakeElement(base::ByteView& input, char tag) {
 }
 
 base::Result<std::string> TakePositiveInteger(base::ByteView& input, char name) {
-  const auto content = TakeElement(input, kIntegerTag);
-  if (!content) return std::unexpected(content.error());
-  if (content->empty()) return Fail(ErrorCode::kInvalid, "ECDSA signature: {} has no bytes", name);
-  const auto first = static_cast<unsigned char>((*content)[0]);
+  GRAPEVINE_ASSIGN(const auto& content, TakeElement(input, kIntegerTag));
+  if (content.empty()) return Fail(ErrorCode::kInvalid, "ECDSA signature: {} has no bytes", name);
+  const auto first = static_cast<unsigned char>(content[0]);
   if (first >= 0x80) return Fail(ErrorCode::kInvalid, "ECDSA signature: {} is negative", name);
-  if (first == 0 && content->size() > 1 && static_cast<unsigned char>((*content)[1]) < 0x80) {
+  if (first == 0 && content.size() > 1 && static_cast<unsigned char>(content[1]) < 0x80) {
     return Fail(ErrorCode::kInvalid, "ECDSA signature: {} is not minimally encoded", name);
   }
-  const base::ByteView magnitude = WithoutLeadingZeros(*content);
+  const base::ByteView magnitude = WithoutLeadingZeros(content);
   if (magnitude.empty()) return Fail(ErrorCode::kInvalid, "ECDSA signature: {} is zero", name);
   return std::string(magnitude);
 }
@@ -86,16 +85,13 @@ std::string Subtract(base::ByteView a, base::ByteView b) {
 }  // namespace
 
 base::Result<EcdsaSignature> ParseEcdsaSignature(base::ByteView der, TrailingBytes trailing) {
-  auto sequence = TakeElement(der, kSequenceTag);
-  if (!sequence) return std::unexpected(sequence.error());
-  auto r = TakePositiveInteger(*sequence, 'r');
-  if (!r) return std::unexpected(r.error());
-  auto s = TakePositiveInteger(*sequence, 's');
-  if (!s) return std::unexpected(s.error());
-  if (trailing == TrailingBytes::kRefused && !(der.empty() && sequence->empty())) {
-    return Fail(ErrorCode::kInvalid, "ECDSA signature: {} bytes too many", der.size() + sequence->size());
+  GRAPEVINE_ASSIGN(auto&& sequence, TakeElement(der, kSequenceTag));
+  GRAPEVINE_ASSIGN(auto&& r, TakePositiveInteger(sequence, 'r'));
+  GRAPEVINE_ASSIGN(auto&& s, TakePositiveInteger(sequence, 's'));
+  if (trailing == TrailingBytes::kRefused && !(der.empty() && sequence.empty())) {
+    return Fail(ErrorCode::kInvalid, "ECDSA signature: {} bytes too many", der.size() + sequence.size());
   }
-  return EcdsaSignature{std::move(*r), std::move(*s)};
+  return EcdsaSignature{std::move(r), std::move(s)};
 }
 
 std::string EncodeEcdsaSignature(const EcdsaSignature& signature) {
@@ -142,12 +138,11 @@ base::Result<std::string> EncodeLowS(base::ByteView halves, KeyAlgorithm algorit
 }
 
 base::Result<std::string> WithLowS(base::ByteView der, KeyAlgorithm algorithm) {
-  auto parsed = ParseEcdsaSignature(der, TrailingBytes::kRefused);
-  if (!parsed) return std::unexpected(parsed.error());
-  auto low = LowerS(parsed->s, algorithm);
+  GRAPEVINE_ASSIGN(auto&& parsed, ParseEcdsaSignature(der, TrailingBytes::kRefused));
+  auto low = LowerS(parsed.s, algorithm);
   if (!low) return base::Fail(base::ErrorCode::kInternal, "signing gave an s outside of the curve's order");
-  parsed->s = std::move(*low);
-  return EncodeEcdsaSignature(*parsed);
+  parsed.s = std::move(*low);
+  return EncodeEcdsaSignature(parsed);
 }
 
 }  // namespace grapevine::crypto

@@ -232,12 +232,11 @@ base::Result<void> PublicKey::Verify(base::ByteView signature, base::ByteView me
 base::Result<void> PublicKey::VerifyDigest(base::ByteView signature, const Digest& digest,
                                            TrailingBytes trailing) const {
   if (!IsEcdsa(algorithm())) return Fail(ErrorCode::kInvalid, "only ECDSA keys sign digests");
-  const auto parsed = ParseEcdsaSignature(signature, trailing);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (!IsLowS(parsed->s, algorithm())) {
+  GRAPEVINE_ASSIGN(const auto& parsed, ParseEcdsaSignature(signature, trailing));
+  if (!IsLowS(parsed.s, algorithm())) {
     return Fail(ErrorCode::kInvalid, "ECDSA signature: s is above half the order of the curve");
   }
-  return MatchIf(multiples_ != nullptr ? multiples_->Verify(*parsed, digest) : data_->Verify(*parsed, digest));
+  return MatchIf(multiples_ != nullptr ? multiples_->Verify(parsed, digest) : data_->Verify(parsed, digest));
 }
 
 base::Result<PrivateKey> PrivateKey::FromPem(base::ByteView pem) {
@@ -252,15 +251,14 @@ base::Result<PrivateKey> PrivateKey::FromPem(base::ByteView pem) {
   const X509Pubkey owner(encoded);
   if (owner == nullptr) return Fail(ErrorCode::kInvalid, "private key has no public part: {}", TakeOpenSslError());
   // The public half is decoded again, so that a verifier does not hold the secret.
-  auto public_key = PublicKey::FromSpkiDer(ToSpkiDer(owner.get()));
-  if (!public_key) return std::unexpected(public_key.error());
-  if (IsEcdsa(public_key->algorithm())) {
+  GRAPEVINE_ASSIGN(auto&& public_key, PublicKey::FromSpkiDer(ToSpkiDer(owner.get())));
+  if (IsEcdsa(public_key.algorithm())) {
     data->signing.reset(EVP_PKEY_CTX_new_from_pkey(nullptr, data->key.get(), nullptr));
     if (data->signing == nullptr || EVP_PKEY_sign_init(data->signing.get()) != 1) {
       return Fail(ErrorCode::kInvalid, "private key cannot sign: {}", TakeOpenSslError());
     }
   }
-  return PrivateKey(std::move(data), std::move(*public_key));
+  return PrivateKey(std::move(data), std::move(public_key));
 }
 
 PrivateKey PrivateKey::FromExternal(PublicKey public_key, std::shared_ptr<const ExternalKey> key) {

@@ -135,20 +135,18 @@ base::Result<BlockView> ParseBlock(base::ByteView serialized) {
 }
 
 base::Result<TransactionInfo> InspectTransaction(base::ByteView envelope) {
-  const auto payload = ReadPayload(envelope);
-  if (!payload) return std::unexpected(payload.error());
-  if (!payload->has_header) return Fail(ErrorCode::kInvalid, "transaction has no header");
+  GRAPEVINE_ASSIGN(const auto& payload, ReadPayload(envelope));
+  if (!payload.has_header) return Fail(ErrorCode::kInvalid, "transaction has no header");
   TransactionInfo info;
-  if (!ReadChannelHeader(payload->header.first, info)) {
+  if (!ReadChannelHeader(payload.header.first, info)) {
     return Fail(ErrorCode::kInvalid, "transaction has a malformed channel header");
   }
   return info;
 }
 
 base::Result<base::ByteView> TransactionData(base::ByteView envelope) {
-  const auto payload = ReadPayload(envelope);
-  if (!payload) return std::unexpected(payload.error());
-  return payload->data;
+  GRAPEVINE_ASSIGN(const auto& payload, ReadPayload(envelope));
+  return payload.data;
 }
 
 bool IsConfigBlock(const BlockView& block) {
@@ -200,11 +198,10 @@ base::Result<BlockMetadata> ParseBlockMetadata(base::ByteView serialized) {
 
 base::Result<std::uint64_t> LastConfigIndex(const BlockView& block) {
   if (block.metadata.empty()) return Fail(ErrorCode::kInvalid, "block has no metadata");
-  const auto signatures = ParseBlockMetadata(block.metadata[::common::SIGNATURES]);
-  if (!signatures) return std::unexpected(signatures.error());
-  if (!signatures->value.empty()) {
+  GRAPEVINE_ASSIGN(const auto& signatures, ParseBlockMetadata(block.metadata[::common::SIGNATURES]));
+  if (!signatures.value.empty()) {
     ::common::OrdererBlockMetadata orderer;
-    if (!ParseMessage(signatures->value, orderer)) {
+    if (!ParseMessage(signatures.value, orderer)) {
       return Fail(ErrorCode::kInvalid, "value of the block's signatures is not a common.OrdererBlockMetadata");
     }
     return orderer.last_config().index();

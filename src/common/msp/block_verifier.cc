@@ -75,19 +75,17 @@ base::Result<std::optional<std::string>> SignerOf(const BlockMetadata::Signature
 }
 
 base::Result<std::vector<SignedData>> SignatureSet(const BlockView& block, const ChannelConfig& config) {
-  const auto metadata = ParseBlockMetadata(block.metadata.front());
-  if (!metadata) return std::unexpected(metadata.error());
+  GRAPEVINE_ASSIGN(const auto& metadata, ParseBlockMetadata(block.metadata.front()));
   const std::string block_header = block.header.Encode();
   std::vector<SignedData> signatures;
-  for (const BlockMetadata::Signature& signature : metadata->signatures) {
-    auto signer = SignerOf(signature, config);
-    if (!signer) return std::unexpected(signer.error());
-    if (!*signer) continue;
-    std::string data(metadata->value);
+  for (const BlockMetadata::Signature& signature : metadata.signatures) {
+    GRAPEVINE_ASSIGN(auto&& signer, SignerOf(signature, config));
+    if (!signer) continue;
+    std::string data(metadata.value);
     data += NamesConsenter(signature, config) ? signature.identifier_header : signature.signature_header;
     data += block_header;
     signatures.push_back(
-        {base::Bytes(std::move(data)), base::Bytes(std::move(**signer)), base::Bytes::Copy(signature.signature)});
+        {base::Bytes(std::move(data)), base::Bytes(std::move(*signer)), base::Bytes::Copy(signature.signature)});
   }
   return signatures;
 }
@@ -150,9 +148,8 @@ base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number
 
 base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, base::ByteView serialized,
                                BlockSigners& signers) {
-  const auto block = ParseBlock(serialized);
-  if (!block) return std::unexpected(block.error());
-  return VerifyBlock(config, number, *block, signers);
+  GRAPEVINE_ASSIGN(const auto& block, ParseBlock(serialized));
+  return VerifyBlock(config, number, block, signers);
 }
 
 base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, const BlockView& block,
@@ -174,12 +171,12 @@ base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number
                 config.channel_id());
   }
   if (block.metadata.empty()) return Fail(ErrorCode::kInvalid, "block {} has no metadata", number);
-  if (auto checked = CheckTransactionsAreWellFormed(block); !checked) return checked;
+  GRAPEVINE_TRY(CheckTransactionsAreWellFormed(block));
   if (block.header.data_hash != data_hash.view()) {
     return Fail(ErrorCode::kInvalid, "block {}: data hash is {}, but its data has {}", number,
                 base::ToHex(block.header.data_hash), data_hash.ToHex());
   }
-  if (auto is_signed = CheckSignatures(block, config, signers); !is_signed) return is_signed;
+  GRAPEVINE_TRY(CheckSignatures(block, config, signers));
   if (first->type != ::common::CONFIG || number <= config.block_number()) return {};
   return CheckConfigTransaction(config, block.transactions.front());
 }
@@ -191,11 +188,10 @@ base::Result<void> VerifyBlockAttestation(const ChannelConfig& config, base::Byt
 
 base::Result<void> VerifyBlockAttestation(const ChannelConfig& config, base::ByteView serialized,
                                           BlockSigners& signers) {
-  const auto block = ParseBlock(serialized);
-  if (!block) return std::unexpected(block.error());
-  if (!block->has_header) return Fail(ErrorCode::kInvalid, "block has no header");
-  if (block->metadata.empty()) return Fail(ErrorCode::kInvalid, "block {} has no metadata", block->header.number);
-  return CheckSignatures(*block, config, signers);
+  GRAPEVINE_ASSIGN(const auto& block, ParseBlock(serialized));
+  if (!block.has_header) return Fail(ErrorCode::kInvalid, "block has no header");
+  if (block.metadata.empty()) return Fail(ErrorCode::kInvalid, "block {} has no metadata", block.header.number);
+  return CheckSignatures(block, config, signers);
 }
 
 }  // namespace grapevine::msp

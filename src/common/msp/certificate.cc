@@ -138,10 +138,9 @@ Result<CertificatePtr> Certificate::FromPem(base::ByteView pem) {
 Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   RecentCertificate& recent = PlaceOfRecent(der);
   if (CertificatePtr known = recent.certificate.lock(); known != nullptr && known->der() == der) return known;
-  auto fields = ReadCertificateFields(der);
-  if (!fields) return std::unexpected(fields.error());
+  GRAPEVINE_ASSIGN(auto&& fields, ReadCertificateFields(der));
   auto on_demand = std::make_shared<OnDemand>();
-  auto key = on_demand->KeyOf(der, fields->key);
+  auto key = on_demand->KeyOf(der, fields.key);
   if (!key) {
     return Fail(ErrorCode::kInvalid, "it is not an X.509 certificate that Fabric reads: its key is not on its curve");
   }
@@ -153,20 +152,20 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   const auto own = [&](base::ByteView part) {
     return base::ByteView(made.der_).substr(static_cast<std::size_t>(part.data() - der.data()), part.size());
   };
-  made.tbs_ = own(fields->tbs);
-  made.signature_algorithm_ = own(fields->signature_algorithm);
-  made.signature_ = own(fields->stored_signature);
-  made.subject_ = fields->subject;
-  made.issuer_ = fields->issuer;
-  made.common_name_ = std::move(fields->common_name);
+  made.tbs_ = own(fields.tbs);
+  made.signature_algorithm_ = own(fields.signature_algorithm);
+  made.signature_ = own(fields.stored_signature);
+  made.subject_ = fields.subject;
+  made.issuer_ = fields.issuer;
+  made.common_name_ = std::move(fields.common_name);
   made.subject_text_ = DistinguishedNameText(made.subject_);
-  made.organizational_units_ = std::move(fields->organizational_units);
-  made.serial_ = SerialText(fields->serial);
-  made.not_before_ = NearestWallTime(fields->not_before);
-  made.not_after_ = NearestWallTime(fields->not_after);
-  made.has_rsa_key_ = fields->key.kind == KeyKind::kRsa;
+  made.organizational_units_ = std::move(fields.organizational_units);
+  made.serial_ = SerialText(fields.serial);
+  made.not_before_ = NearestWallTime(fields.not_before);
+  made.not_after_ = NearestWallTime(fields.not_after);
+  made.has_rsa_key_ = fields.key.kind == KeyKind::kRsa;
   made.signed_with_ecdsa_ = IdentifySignatureAlgorithm(made.signature_algorithm_).key == KeyKind::kEcdsa;
-  const CertificateExtensions& extensions = fields->extensions;
+  const CertificateExtensions& extensions = fields.extensions;
   made.is_ca_ = extensions.is_ca;
   if (extensions.is_ca) made.path_length_ = extensions.path_length;
   made.may_sign_certificates_ = extensions.may_sign_certificates;

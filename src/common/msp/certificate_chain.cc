@@ -127,8 +127,8 @@ class ChainSearch {
       return Fail(ErrorCode::kInvalid, "'{}' may not sign certificates: it needs the CA flag and keyCertSign",
                   authority.subject_text());
     }
-    if (auto good = path_.back()->CheckSignatureFrom(authority); !good) return good;
-    if (auto good = CheckCertificate(authority); !good) return good;
+    GRAPEVINE_TRY(path_.back()->CheckSignatureFrom(authority));
+    GRAPEVINE_TRY(CheckCertificate(authority));
     if (authority.path_length() && std::cmp_greater(path_.size() - 1, *authority.path_length())) {
       return Fail(ErrorCode::kInvalid, "'{}' allows {} intermediate authorities below it, not {}",
                   authority.subject_text(), *authority.path_length(), path_.size() - 1);
@@ -146,7 +146,7 @@ class ChainSearch {
       }
       const CertificateExtensions& extensions = chain.emplace_back(&Fields(*certificate))->extensions;
       if (extensions.constraints) {
-        if (auto good = CheckConstrainedNames(below, *extensions.constraints); !good) return good;
+        GRAPEVINE_TRY(CheckConstrainedNames(below, *extensions.constraints));
       }
       for (const auto kind :
            {&GeneralNames::domains, &GeneralNames::mailboxes, &GeneralNames::uris, &GeneralNames::addresses}) {
@@ -203,7 +203,7 @@ Result<void> CheckLegacyName(const CertificateChain& chain) {
 Result<CertificateChain> FindUniqueChain(const CertificatePtr& certificate, std::span<const CertificatePtr> roots,
                                          std::span<const CertificatePtr> intermediates) {
   ChainSearch search(certificate, roots, intermediates);
-  if (auto good = search.CheckCertificate(*certificate); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(search.CheckCertificate(*certificate));
   const auto is_it = [&](const CertificatePtr& root) { return root->der() == certificate->der(); };
   if (std::ranges::any_of(roots, is_it)) {
     search.Complete();
@@ -218,7 +218,7 @@ Result<CertificateChain> FindUniqueChain(const CertificatePtr& certificate, std:
     return Fail(ErrorCode::kInvalid, "'{}' has {} chains to root certificates; there must be exactly one",
                 certificate->subject_text(), search.chains().size());
   }
-  if (auto good = CheckLegacyName(search.chains().front()); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(CheckLegacyName(search.chains().front()));
   return search.chains().front();
 }
 

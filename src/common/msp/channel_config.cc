@@ -176,25 +176,23 @@ class ChannelConfigBuilder {
   }
 
   Result<ChannelConfigPtr> Build() {
-    if (auto read = ReadChannel(); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(ReadChannel());
     if (const auto* group = Child("Application"); group != nullptr) {
-      if (auto read = ReadApplication(*group); !read) return std::unexpected(read.error());
+      GRAPEVINE_TRY(ReadApplication(*group));
     }
     if (const auto* group = Child("Orderer"); group != nullptr) {
-      if (auto read = ReadOrderer(*group); !read) return std::unexpected(read.error());
+      GRAPEVINE_TRY(ReadOrderer(*group));
     }
     if (const auto* group = Child("Consortiums"); group != nullptr) {
-      if (auto read = ReadConsortiums(*group); !read) return std::unexpected(read.error());
+      GRAPEVINE_TRY(ReadConsortiums(*group));
     }
-    if (auto made = MakeMspManager(); !made) return std::unexpected(made.error());
+    GRAPEVINE_TRY(MakeMspManager());
     CollectTlsAuthorities();
-    if (auto read = ReadOrdererAddresses(); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(ReadOrdererAddresses());
     PolicyGroup definitions = PoliciesOf(root_);
     definitions.policies[kDefaultLifecyclePolicy] = {
         ::common::Policy::SIGNATURE, EncodeMembersPolicy(application_msp_ids_.size() / 2 + 1, application_msp_ids_)};
-    auto policies = PolicyTree::Create(definitions, config_->msp_manager_);
-    if (!policies) return std::unexpected(policies.error());
-    config_->policies_ = std::move(*policies);
+    GRAPEVINE_ASSIGN(config_->policies_, PolicyTree::Create(definitions, config_->msp_manager_));
     return config_;
   }
 
@@ -217,7 +215,7 @@ class ChannelConfigBuilder {
         return Fail(ErrorCode::kInvalid, "/Channel: unknown group '{}'", name);
       }
     }
-    if (auto checked = CheckValues("/Channel", root_, kChannelValues); !checked) return checked;
+    GRAPEVINE_TRY(CheckValues("/Channel", root_, kChannelValues));
     const std::string hash = ValueOf<::common::HashingAlgorithm>(root_, "HashingAlgorithm").name();
     if (hash != "SHA256" && hash != "SHA3_256") {
       return Fail(ErrorCode::kInvalid, "/Channel: hashing algorithm '{}'; expected SHA256 or SHA3_256", hash);
@@ -232,21 +230,17 @@ class ChannelConfigBuilder {
 
   Result<void> ReadApplication(const ConfigGroup& application) {
     const std::string path = "/Channel/Application";
-    if (auto checked = CheckValues(path, application, kApplicationValues); !checked) return checked;
+    GRAPEVINE_TRY(CheckValues(path, application, kApplicationValues));
     config_->application_capabilities_ = CapabilitiesOf(application);
-    if (auto checked = CheckCapabilities(path, config_->application_capabilities_, kKnownApplicationCapabilities);
-        !checked) {
-      return checked;
-    }
+    GRAPEVINE_TRY(CheckCapabilities(path, config_->application_capabilities_, kKnownApplicationCapabilities));
     const auto acls = ValueOf<::protos::ACLs>(application, "ACLs");
     for (const auto& [resource, acl] : acls.acls()) config_->acls_.emplace(resource, acl.policy_ref());
 
     for (const auto& [name, group] : Sorted(application.groups())) {
-      const auto msp_id = ReadOrganization(path + "/" + name, *group, kApplicationOrganizationValues);
-      if (!msp_id) return std::unexpected(msp_id.error());
-      application_msp_ids_.push_back(*msp_id);
-      ApplicationOrganization& organization = config_->application_organizations_[*msp_id];
-      organization.msp_id = *msp_id;
+      GRAPEVINE_ASSIGN(const auto& msp_id, ReadOrganization(path + "/" + name, *group, kApplicationOrganizationValues));
+      application_msp_ids_.push_back(msp_id);
+      ApplicationOrganization& organization = config_->application_organizations_[msp_id];
+      organization.msp_id = msp_id;
       organization.group = name;
       const auto anchors = ValueOf<::protos::AnchorPeers>(*group, "AnchorPeers");
       for (const ::protos::AnchorPeer& anchor : anchors.anchor_peers()) {
@@ -259,7 +253,7 @@ class ChannelConfigBuilder {
 
   Result<void> ReadOrderer(const ConfigGroup& orderer) {
     const std::string path = "/Channel/Orderer";
-    if (auto checked = CheckValues(path, orderer, kOrdererValues); !checked) return checked;
+    GRAPEVINE_TRY(CheckValues(path, orderer, kOrdererValues));
     const auto consensus = ValueOf<::orderer::ConsensusType>(orderer, "ConsensusType");
     config_->consensus_type_ = consensus.type();
     config_->in_maintenance_ = consensus.state() == ::orderer::ConsensusType::STATE_MAINTENANCE;
@@ -270,14 +264,13 @@ class ChannelConfigBuilder {
     }
     for (const auto& [name, group] : Sorted(orderer.groups())) {
       const std::string group_path = path + "/" + name;
-      const auto msp_id = ReadOrganization(group_path, *group, kOrdererOrganizationValues);
-      if (!msp_id) return std::unexpected(msp_id.error());
+      GRAPEVINE_ASSIGN(const auto& msp_id, ReadOrganization(group_path, *group, kOrdererOrganizationValues));
       const auto endpoints = ValueOf<::common::OrdererAddresses>(*group, kEndpointsKey);
       if (group->values().contains(kEndpointsKey) && !HasVersion142(config_->channel_capabilities_)) {
         return Fail(ErrorCode::kInvalid, "{}: value 'Endpoints' needs channel capability V1_4_2 or later", group_path);
       }
       config_->orderer_organizations_[name] = {
-          *msp_id, {endpoints.addresses().begin(), endpoints.addresses().end()}, {}};
+          msp_id, {endpoints.addresses().begin(), endpoints.addresses().end()}, {}};
     }
     return {};
   }
@@ -287,9 +280,7 @@ class ChannelConfigBuilder {
     for (const auto& [consortium, members] : Sorted(consortiums.groups())) {
       for (const auto& [name, group] : Sorted(members->groups())) {
         const std::string path = fmt::format("/Channel/Consortiums/{}/{}", consortium, name);
-        if (auto read = ReadOrganization(path, *group, kConsortiumOrganizationValues); !read) {
-          return std::unexpected(read.error());
-        }
+        GRAPEVINE_TRY(ReadOrganization(path, *group, kConsortiumOrganizationValues));
       }
     }
     return {};
@@ -299,7 +290,7 @@ class ChannelConfigBuilder {
   Result<std::string> ReadOrganization(const std::string& path, const ConfigGroup& group,
                                        std::span<const KnownValue> known) {
     if (!group.groups().empty()) return Fail(ErrorCode::kInvalid, "{}: an organisation cannot have groups", path);
-    if (auto checked = CheckValues(path, group, known); !checked) return std::unexpected(checked.error());
+    GRAPEVINE_TRY(CheckValues(path, group, known));
     MspDefinition definition{path, ValueOf<::msp::MSPConfig>(group, kMspKey), {}};
     if (!DecodeMspDefinition(definition.config, definition.fabric, definition.issuer_key)) {
       return Fail(ErrorCode::kInvalid, "{}: the definition of its MSP does not decode", path);
@@ -331,9 +322,7 @@ class ChannelConfigBuilder {
       }
       msps.push_back(std::move(shared));
     }
-    auto manager = MspManager::Create(std::move(msps));
-    if (!manager) return std::unexpected(manager.error());
-    config_->msp_manager_ = std::move(*manager);
+    GRAPEVINE_ASSIGN(config_->msp_manager_, MspManager::Create(std::move(msps)));
     return {};
   }
 

@@ -67,15 +67,15 @@ Result<void> CheckKey(const char* label, const std::string& name) {
 Result<void> Flatten(const ConfigGroup& group, const std::string& path, Elements& elements) {
   elements[kGroupLabel + path] = {.content = &group, .scope = path};
   for (const auto& [name, child] : group.groups()) {
-    if (auto legal = CheckKey(kGroupLabel, name); !legal) return legal;
-    if (auto flattened = Flatten(child, path + "/" + name, elements); !flattened) return flattened;
+    GRAPEVINE_TRY(CheckKey(kGroupLabel, name));
+    GRAPEVINE_TRY(Flatten(child, path + "/" + name, elements));
   }
   for (const auto& [name, value] : group.values()) {
-    if (auto legal = CheckKey(kValueLabel, name); !legal) return legal;
+    GRAPEVINE_TRY(CheckKey(kValueLabel, name));
     elements[kValueLabel + path + "/" + name] = {.content = &value, .scope = path};
   }
   for (const auto& [name, policy] : group.policies()) {
-    if (auto legal = CheckKey(kPolicyLabel, name); !legal) return legal;
+    GRAPEVINE_TRY(CheckKey(kPolicyLabel, name));
     elements[kPolicyLabel + path + "/" + name] = {.content = &policy, .scope = path};
   }
   return {};
@@ -251,10 +251,9 @@ Result<void> CheckLastUpdate(const ChannelConfig& current, const ::common::Confi
     return Fail(ErrorCode::kInvalid, "its last_update is missing, or is no well-formed CONFIG_UPDATE");
   }
   ::common::Config derived;
-  const auto missing = ApplyUpdate(current, current.tree(), envelope, update, derived);
-  if (!missing) return std::unexpected(missing.error());
-  if (auto is_signed = CheckSigned(*missing); !is_signed) {
-    return Fail(ErrorCode::kDenied, "{}; its mod_policy is {}", is_signed.error().message, missing->front().policy);
+  GRAPEVINE_ASSIGN(const auto& missing, ApplyUpdate(current, current.tree(), envelope, update, derived));
+  if (auto is_signed = CheckSigned(missing); !is_signed) {
+    return Fail(ErrorCode::kDenied, "{}; its mod_policy is {}", is_signed.error().message, missing.front().policy);
   }
   return CheckSameTree(derived, next.config());
 }
@@ -268,8 +267,8 @@ Result<void> CheckSuccessor(const ChannelConfig& current, base::ByteView config_
     return Fail(sequence > current.sequence() ? ErrorCode::kUnavailable : ErrorCode::kInvalid,
                 "configuration {} does not follow configuration {}", sequence, current.sequence());
   }
-  if (auto updated = CheckLastUpdate(current, next); !updated) return updated;
-  if (auto follows = CheckSuccession(current.tree(), next.config()); !follows) return follows;
+  GRAPEVINE_TRY(CheckLastUpdate(current, next));
+  GRAPEVINE_TRY(CheckSuccession(current.tree(), next.config()));
   if (!KnowsCapabilitiesOf(next.config().channel_group())) return {};
   const ChannelConfigPtr relative(ChannelConfigPtr(), &current);  // This pointer does not own the configuration.
   const auto legal = ChannelConfig::FromEnvelope(current.channel_id(), config_envelope, {&relative, 1});
@@ -289,7 +288,7 @@ Result<void> CheckSignedSuccessor(const ChannelConfig& current, base::ByteView t
     return Fail(ErrorCode::kInvalid, "its transaction has malformed headers");
   }
   // This comes first, because the creator of a later configuration may be no member yet.
-  if (auto follows = CheckSuccessor(current, payload.data()); !follows) return follows;
+  GRAPEVINE_TRY(CheckSuccessor(current, payload.data()));
   const auto creator = current.msp_manager().Deserialize(sender.creator());
   Result<void> is_signed = creator ? (*creator)->validation() : std::unexpected(creator.error());
   if (is_signed) is_signed = (*creator)->Verify(envelope.payload(), envelope.signature());
@@ -314,7 +313,7 @@ Result<void> CheckMspIdsStay(const char* kind, const ConfigGroup& before, const 
       return Fail(ErrorCode::kInvalid, "{} org {} attempted to change MSP ID from {} to {}", kind, name, old_id,
                   new_id);
     }
-    if (auto stay = CheckMspIdsStay(kind, group, twin->second); !stay) return stay;
+    GRAPEVINE_TRY(CheckMspIdsStay(kind, group, twin->second));
   }
   return {};
 }
@@ -336,35 +335,31 @@ Result<std::vector<MissingSignatures>> ApplyUpdate(const ChannelConfig& current,
     return Fail(ErrorCode::kInvalid, "ConfigUpdate for channel '{}' but envelope for channel '{}'", update.channel_id(),
                 current.channel_id());
   }
-  auto elements = ElementsOf("the current config", true, tree.channel_group());
-  if (!elements) return std::unexpected(elements.error());
-  const auto read = ElementsOf("ReadSet", update.has_read_set(), update.read_set());
-  if (!read) return std::unexpected(read.error());
-  if (auto fresh = CheckReadSet(*read, *elements); !fresh) return base::Wrap(fresh.error(), "error validating ReadSet");
-  auto changed = ElementsOf("WriteSet", update.has_write_set(), update.write_set());
-  if (!changed) return std::unexpected(changed.error());
-  std::erase_if(*changed, [&](const auto& entry) {
-    const auto context = read->find(entry.first);
-    return context != read->end() && context->second.version() == entry.second.version();
+  GRAPEVINE_ASSIGN(auto&& elements, ElementsOf("the current config", true, tree.channel_group()));
+  GRAPEVINE_ASSIGN(const auto& read, ElementsOf("ReadSet", update.has_read_set(), update.read_set()));
+  if (auto fresh = CheckReadSet(read, elements); !fresh) return base::Wrap(fresh.error(), "error validating ReadSet");
+  GRAPEVINE_ASSIGN(auto&& changed, ElementsOf("WriteSet", update.has_write_set(), update.write_set()));
+  std::erase_if(changed, [&](const auto& entry) {
+    const auto context = read.find(entry.first);
+    return context != read.end() && context->second.version() == entry.second.version();
   });
 
-  const auto signers = SignersOf(envelope, current.msp_manager());
-  if (!signers) return std::unexpected(signers.error());
-  if (changed->empty()) {
+  GRAPEVINE_ASSIGN(const auto& signers, SignersOf(envelope, current.msp_manager()));
+  if (changed.empty()) {
     return Fail(ErrorCode::kInvalid, "error validating DeltaSet: delta set was empty -- update would have no effect");
   }
   std::vector<MissingSignatures> missing;
-  for (const auto& [key, element] : *changed) {
-    const auto allowed = CheckChange(key, element, *elements, current.policies(), *signers, missing);
+  for (const auto& [key, element] : changed) {
+    const auto allowed = CheckChange(key, element, elements, current.policies(), signers, missing);
     if (!allowed) return base::Wrap(allowed.error(), "error validating DeltaSet");
   }
-  for (const auto& [key, element] : *changed) (*elements)[key] = element;
+  for (const auto& [key, element] : changed) elements[key] = element;
 
   next.set_sequence(tree.sequence() + 1);
   ConfigGroup& root = *next.mutable_channel_group();
-  root = BuildGroup(*elements, kRootPath);
+  root = BuildGroup(elements, kRootPath);
   // This also holds for an update that removes the value.
-  if (elements->contains(std::string(kValueLabel) + "/Channel/Orderer/Capabilities")) FillEmptyModPolicies(root);
+  if (elements.contains(std::string(kValueLabel) + "/Channel/Orderer/Capabilities")) FillEmptyModPolicies(root);
   return missing;
 }
 
@@ -383,7 +378,7 @@ Result<void> CheckSuccession(const ::common::Config& current, const ::common::Co
     if (!after.contains(name)) {
       return Fail(ErrorCode::kInvalid, "current config has {} section, but new config does not", kind);
     }
-    if (auto stay = CheckMspIdsStay(kind, before.at(name), after.at(name)); !stay) return stay;
+    GRAPEVINE_TRY(CheckMspIdsStay(kind, before.at(name), after.at(name)));
   }
   if (!before.contains("Consortiums") && after.contains("Consortiums")) {
     return Fail(ErrorCode::kInvalid, "current config has no consortiums section, but new config does");

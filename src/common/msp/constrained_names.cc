@@ -137,7 +137,7 @@ base::Result<void> CheckConstrainedNames(const GeneralNames& names, const NameCo
   for (const ByteView name : names.domains) {
     if (!IsDomainName(name)) return RefuseName(name, "is no domain name to check against");
     const auto covers = [domain = base::ToLower(name)](const Subtrees& in) { return in.domains.Covers(domain); };
-    if (auto good = check(name, constraints.permitted.domains, covers); !good) return good;
+    GRAPEVINE_TRY(check(name, constraints.permitted.domains, covers));
   }
   for (const ByteView name : names.mailboxes) {
     const auto mailbox = ParseMailbox(name);
@@ -145,17 +145,17 @@ base::Result<void> CheckConstrainedNames(const GeneralNames& names, const NameCo
     const auto covers = [&](const Subtrees& in) {
       return in.mailboxes.contains(*mailbox) || in.mail_domains.Covers(mailbox->domain);
     };
-    if (auto good = check(name, constraints.permitted.mailboxes, covers); !good) return good;
+    GRAPEVINE_TRY(check(name, constraints.permitted.mailboxes, covers));
   }
   for (const ByteView name : names.uris) {
     const auto domain = DomainOfUri(name);
     if (!domain) return RefuseName(name, "has no host name to check against");
     const auto covers = [&](const Subtrees& in) { return in.uris.Covers(*domain); };
-    if (auto good = check(name, constraints.permitted.uris, covers); !good) return good;
+    GRAPEVINE_TRY(check(name, constraints.permitted.uris, covers));
   }
   for (const ByteView address : names.addresses) {
     const auto covers = [&](const Subtrees& in) { return (address.size() == 4 ? in.ipv4 : in.ipv6).Covers(address); };
-    if (auto good = check(base::ToHex(address), constraints.permitted.addresses, covers); !good) return good;
+    GRAPEVINE_TRY(check(base::ToHex(address), constraints.permitted.addresses, covers));
   }
   return {};
 }

@@ -12,9 +12,8 @@ namespace grapevine::msp {
 inline Signer EndorsingSignerOf(const LocalMsp& local) {
   const crypto::EndorsingKey key(local.key, local.identity->hash(), local.serialized_identity.size());
   return [key](base::ByteView message) -> base::Result<base::Bytes> {
-    auto signature = key.Sign(message);
-    if (!signature) return std::unexpected(signature.error());
-    return base::Bytes(std::move(*signature));
+    GRAPEVINE_ASSIGN(auto&& signature, key.Sign(message));
+    return base::Bytes(std::move(signature));
   };
 }
 

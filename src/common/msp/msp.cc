@@ -90,9 +90,7 @@ Result<IdentityPtr> Msp::State::MakeIdentity(const CertificatePtr& certificate) 
                 certificate->subject_text());
   }
   auto chain = FindChain(certificate);
-  const auto result = Sanitise(certificate, chain);
-  if (!result) return std::unexpected(result.error());
-  const CertificatePtr& sanitised = *result;
+  GRAPEVINE_ASSIGN(const CertificatePtr& sanitised, Sanitise(certificate, chain));
   if (chain) chain->front() = sanitised;
   std::vector<OrganizationalUnit> units;
   Result<void> validation = CheckIssuance(*sanitised, chain);
@@ -112,8 +110,7 @@ Result<CertificatePtr> Msp::State::Sanitise(const CertificatePtr& certificate,
                                             const Result<CertificateChain>& chain) const {
   if (!certificate->signed_with_ecdsa()) return certificate;
   if (certificate->is_ca() && certificate->may_sign_certificates() && certificate->CheckSignatureFrom(*certificate)) {
-    const auto alone = FindUniqueChain(certificate, {&certificate, 1}, intermediates);
-    if (!alone) return std::unexpected(alone.error());
+    GRAPEVINE_TRY(FindUniqueChain(certificate, {&certificate, 1}, intermediates));
     return Sanitize(certificate, *certificate);
   }
   if (!chain) return std::unexpected(chain.error());
@@ -223,7 +220,7 @@ Result<void> Msp::State::CheckNodeOu(const Identity& identity, const std::option
 
 Result<void> Msp::State::CheckNodeRole(const Identity& identity, const std::optional<NodeOu>& ou,
                                        const char* role) const {
-  if (auto has_ou = CheckNodeOu(identity, ou, role); !has_ou) return has_ou;
+  GRAPEVINE_TRY(CheckNodeOu(identity, ou, role));
   return identity.validation();
 }
 

@@ -93,7 +93,7 @@ class FolderReader {
   FolderReader(const MspFolder& folder, const std::string& msp_id) : folder_(folder) { config_.set_name(msp_id); }
 
   Result<::msp::FabricMSPConfig> Read() {
-    if (auto checked = CheckPemEncodings(folder_); !checked) return std::unexpected(checked.error());
+    GRAPEVINE_TRY(CheckPemEncodings(folder_));
     CopyCertificates("cacerts", *config_.mutable_root_certs());
     if (config_.root_certs().empty() && !broken_) {
       return Fail(ErrorCode::kInvalid, "cacerts: there is no PEM file; expected the organisation's root certificate{}",
@@ -101,13 +101,13 @@ class FolderReader {
     }
     CopyCertificates("intermediatecerts", *config_.mutable_intermediate_certs());
     CopyCertificates("admincerts", *config_.mutable_admins());
-    if (auto copied = CopyRevocationLists(); !copied) return std::unexpected(copied.error());
+    GRAPEVINE_TRY(CopyRevocationLists());
     CopyCertificates("tlscacerts", *config_.mutable_tls_root_certs());
     if (!config_.tls_root_certs().empty()) {
       CopyCertificates("tlsintermediatecerts", *config_.mutable_tls_intermediate_certs());
     }
     if (broken_) return std::unexpected(*broken_);
-    if (auto done = ReadConfigFile(); !done) return std::unexpected(done.error());
+    GRAPEVINE_TRY(ReadConfigFile());
     return config_;
   }
 
@@ -159,12 +159,11 @@ class FolderReader {
     try {
       const YAML::Node root = base::LoadYaml(*text).root;
       for (const YAML::Node& entry : root["OrganizationalUnitIdentifiers"]) {
-        if (auto read = ReadOrganizationalUnit(entry); !read) return read;
+        GRAPEVINE_TRY(ReadOrganizationalUnit(entry));
       }
       const YAML::Node node_ous = root["NodeOUs"];
-      const auto enabled = ReadEnable(node_ous);
-      if (!enabled) return std::unexpected(enabled.error());
-      if (*enabled) {
+      GRAPEVINE_ASSIGN(const auto& enabled, ReadEnable(node_ous));
+      if (enabled) {
         ::msp::FabricNodeOUs& target = *config_.mutable_fabric_node_ous();
         target.set_enable(true);
         ReadNodeOu(node_ous, "ClientOUIdentifier", *target.mutable_client_ou_identifier());
@@ -287,19 +286,17 @@ struct FolderSigner {
 
 Result<FolderSigner> ReadSigner(const MspFolder& folder, const Msp& msp, const std::string& pem, base::WallTime now,
                                 const KeyFinder& find_key) {
-  auto identity = msp.Deserialize(pem);
-  if (!identity) return std::unexpected(identity.error());
-  if (const auto& valid = (*identity)->validation(); !valid) return std::unexpected(valid.error());
-  const Certificate& certificate = *(*identity)->certificate();
+  GRAPEVINE_ASSIGN(auto&& identity, msp.Deserialize(pem));
+  if (const auto& valid = identity->validation(); !valid) return std::unexpected(valid.error());
+  const Certificate& certificate = *identity->certificate();
   if (certificate.not_after() <= now) {
     return Fail(ErrorCode::kDenied,
                 "the certificate '{}' has expired; it must be renewed, unless the clock of this machine is wrong",
                 certificate.subject_text());
   }
-  auto key = find_key ? FindKeyElsewhere(folder, find_key, certificate.public_key())
-                      : FindPrivateKey(folder, certificate.public_key());
-  if (!key) return std::unexpected(key.error());
-  return FolderSigner{std::move(*identity), std::move(*key)};
+  GRAPEVINE_ASSIGN(auto&& key, find_key ? FindKeyElsewhere(folder, find_key, certificate.public_key())
+                                        : FindPrivateKey(folder, certificate.public_key()));
+  return FolderSigner{std::move(identity), std::move(key)};
 }
 
 // Whether `newer` replaces `older`: among the certificates that are already valid, the one issued last wins.
@@ -387,9 +384,8 @@ Result<::msp::FabricMSPConfig> ReadMspDefinition(const MspFolder& folder, const 
 
 Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version) {
   FolderReader reader(folder, msp_id);
-  const auto config = reader.Read();
-  if (!config) return std::unexpected(config.error());
-  auto msp = Msp::Create(*config, version);
+  GRAPEVINE_ASSIGN(const auto& config, reader.Read());
+  auto msp = Msp::Create(config, version);
   if (!msp && msp.error().cause == base::ErrorCause::kNoAdministrator) {
     return Fail(ErrorCode::kInvalid,
                 "the MSP has no administrator: {}, and admincerts has no certificate; copy the config.yaml of another "
@@ -404,14 +400,12 @@ Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, Ms
 
 Result<LocalMsp> LoadLocalMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version,
                               base::WallTime now, const KeyFinder& find_key) {
-  auto loaded = LoadMsp(folder, msp_id, version);
-  if (!loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_ASSIGN(auto&& loaded, LoadMsp(folder, msp_id, version));
   std::optional<base::WallTime> next_from;
-  auto signer = ChooseSigner(folder, *loaded->msp, now, find_key, loaded->warnings, next_from);
-  if (!signer) return std::unexpected(signer.error());
-  base::Bytes serialized(SerializeIdentity(msp_id, EncodePem("CERTIFICATE", signer->certificate().der())));
-  return LocalMsp{std::move(loaded->msp), std::move(signer->identity), std::move(serialized),
-                  std::move(signer->key), std::move(loaded->warnings), next_from};
+  GRAPEVINE_ASSIGN(auto&& signer, ChooseSigner(folder, *loaded.msp, now, find_key, loaded.warnings, next_from));
+  base::Bytes serialized(SerializeIdentity(msp_id, EncodePem("CERTIFICATE", signer.certificate().der())));
+  return LocalMsp{std::move(loaded.msp), std::move(signer.identity), std::move(serialized),
+                  std::move(signer.key), std::move(loaded.warnings), next_from};
 }
 
 }  // namespace grapevine::msp

@@ -22,11 +22,10 @@ Result<std::shared_ptr<const MspManager>> MspManager::Create(std::vector<MspPtr>
 }
 
 Result<IdentityPtr> MspManager::Deserialize(base::ByteView serialized) const {
-  const auto identity = ParseSerializedIdentity(serialized);
-  if (!identity) return std::unexpected(identity.error());
-  const Msp* msp = Find(identity->msp_id);
-  if (msp == nullptr) return Fail(ErrorCode::kNotFound, "MSP '{}' is not defined on the channel", identity->msp_id);
-  return msp->Deserialize(identity->id_bytes);
+  GRAPEVINE_ASSIGN(const auto& identity, ParseSerializedIdentity(serialized));
+  const Msp* msp = Find(identity.msp_id);
+  if (msp == nullptr) return Fail(ErrorCode::kNotFound, "MSP '{}' is not defined on the channel", identity.msp_id);
+  return msp->Deserialize(identity.id_bytes);
 }
 
 const Msp* MspManager::Find(const std::string& msp_id) const {

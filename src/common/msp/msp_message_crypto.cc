@@ -332,15 +332,14 @@ base::Handle MspMessageCrypto::VerifyByChannel(std::string channel, base::Bytes 
 
 base::Handle MspMessageCrypto::VerifyByPolicy(std::string channel, base::Bytes policy, base::Bytes identity,
                                               base::Bytes signature, base::Bytes message, Done<void> done) {
-  return state_->JudgeSigner(channel, identity, std::move(signature), std::move(message), std::move(done),
-                             [policy = std::move(policy)](const ChannelConfigPtr& config, const IdentityPtr& signer,
-                                                          const Result<void>& verified) -> Result<void> {
-                               if (!verified) return verified;
-                               const auto made =
-                                   MakeSignaturePolicy(policy, MspManagerPtr(config, &config->msp_manager()));
-                               if (!made) return std::unexpected(made.error());
-                               return (*made)->EvaluateSigners({&signer, 1});
-                             });
+  return state_->JudgeSigner(
+      channel, identity, std::move(signature), std::move(message), std::move(done),
+      [policy = std::move(policy)](const ChannelConfigPtr& config, const IdentityPtr& signer,
+                                   const Result<void>& verified) -> Result<void> {
+        if (!verified) return verified;
+        GRAPEVINE_ASSIGN(const auto& made, MakeSignaturePolicy(policy, MspManagerPtr(config, &config->msp_manager())));
+        return made->EvaluateSigners({&signer, 1});
+      });
 }
 
 base::Handle MspMessageCrypto::Sign(base::Bytes message, Done<base::Bytes> done) {

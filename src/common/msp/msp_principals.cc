@@ -56,9 +56,8 @@ Result<void> AddParts(ByteView combined, std::vector<Principal>& parts) {
   wire::FieldReader reader(combined);
   while (reader.Next()) {
     if (!reader.field().IsBytes(1)) continue;
-    const auto part = ReadSmall(reader.field().bytes, 0, "CombinedPrincipal");
-    if (!part) return std::unexpected(part.error());
-    parts.push_back({part->numbers[1], part->bytes[2]});
+    GRAPEVINE_ASSIGN(const auto& part, ReadSmall(reader.field().bytes, 0, "CombinedPrincipal"));
+    parts.push_back({part.numbers[1], part.bytes[2]});
   }
   if (reader.malformed()) return Fail(ErrorCode::kDenied, "the principal is not a CombinedPrincipal");
   if (parts.size() == others) return Fail(ErrorCode::kDenied, "the combined principal is empty");
@@ -79,7 +78,7 @@ class PrincipalCheck {
       const Principal one = all.back();
       all.pop_back();
       const bool is_combined = one.classification == ::common::MSPPrincipal::COMBINED;
-      if (auto satisfied = is_combined ? TakeApart(one.content, all) : CheckOne(one); !satisfied) return satisfied;
+      GRAPEVINE_TRY(is_combined ? TakeApart(one.content, all) : CheckOne(one));
     }
     return {};
   }
@@ -106,11 +105,10 @@ class PrincipalCheck {
   }
 
   Result<void> CheckRole(ByteView bytes) const {
-    const auto role = ReadSmall(bytes, 1, "MSPRole");
-    if (!role) return std::unexpected(role.error());
-    if (auto same = CheckMspId(role->bytes[1]); !same) return same;
-    if (identity_.is_anonymous()) return CheckAnonymousRole(role->numbers[2]);
-    switch (role->numbers[2]) {
+    GRAPEVINE_ASSIGN(const auto& role, ReadSmall(bytes, 1, "MSPRole"));
+    GRAPEVINE_TRY(CheckMspId(role.bytes[1]));
+    if (identity_.is_anonymous()) return CheckAnonymousRole(role.numbers[2]);
+    switch (role.numbers[2]) {
       case ::common::MSPRole::MEMBER:
         return identity_.validation();
       case ::common::MSPRole::ADMIN:
@@ -123,7 +121,7 @@ class PrincipalCheck {
       case ::common::MSPRole::ORDERER:
         return state_.CheckNodeRole(identity_, state_.orderer_ou, "orderer");
       default:
-        return Fail(ErrorCode::kDenied, "role {} is unknown", role->numbers[2]);
+        return Fail(ErrorCode::kDenied, "role {} is unknown", role.numbers[2]);
     }
   }
 
@@ -137,47 +135,43 @@ class PrincipalCheck {
   }
 
   Result<void> CheckOrganizationUnit(ByteView bytes) const {
-    const auto unit = ReadSmall(bytes, 2, "OrganizationUnit");
-    if (!unit) return std::unexpected(unit.error());
-    if (auto same = CheckMspId(unit->bytes[1]); !same) return same;
+    GRAPEVINE_ASSIGN(const auto& unit, ReadSmall(bytes, 2, "OrganizationUnit"));
+    GRAPEVINE_TRY(CheckMspId(unit.bytes[1]));
     if (!identity_.validation()) return identity_.validation();
-    const ByteView certifiers = identity_.is_anonymous() ? ByteView() : unit->bytes[3];  // Idemix ignores them.
-    const OrganizationalUnit wanted{std::string(unit->bytes[2]), std::string(certifiers)};
+    const ByteView certifiers = identity_.is_anonymous() ? ByteView() : unit.bytes[3];  // Idemix ignores them.
+    const OrganizationalUnit wanted{std::string(unit.bytes[2]), std::string(certifiers)};
     if (std::ranges::find(identity_.organizational_units(), wanted) != identity_.organizational_units().end())
       return {};
     return Fail(ErrorCode::kDenied, "the identity has not the OU '{}' by the certifiers wanted", wanted.name);
   }
 
   Result<void> CheckIdentity(ByteView bytes) const {
-    const auto serialized = ParseSerializedIdentity(bytes);
-    if (!serialized) return std::unexpected(serialized.error());
-    if (auto same = CheckMspId(serialized->msp_id); !same) return same;
+    GRAPEVINE_ASSIGN(const auto& serialized, ParseSerializedIdentity(bytes));
+    GRAPEVINE_TRY(CheckMspId(serialized.msp_id));
     if (identity_.is_anonymous()) {
       // An identity whose encoding is unknown may be the one wanted.
       const auto& digest = identity_.idemix()->digest;
       if (!digest || *digest == crypto::Sha256(bytes)) return {};
       return Fail(ErrorCode::kDenied, "the identity is not the one wanted");
     }
-    const auto wanted = msp_.Deserialize(serialized->id_bytes);
-    if (!wanted) return std::unexpected(wanted.error());
-    if ((*wanted)->certificate()->der() == identity_.certificate()->der()) return identity_.validation();
+    GRAPEVINE_ASSIGN(const auto& wanted, msp_.Deserialize(serialized.id_bytes));
+    if (wanted->certificate()->der() == identity_.certificate()->der()) return identity_.validation();
     return Fail(ErrorCode::kDenied, "the identity is not the one wanted");
   }
 
   Result<void> CheckAnonymity(ByteView bytes) const {
-    if (auto known = CheckVersion(); !known) return known;
-    const auto anonymity = ReadSmall(bytes, 0, "MSPIdentityAnonymity");
-    if (!anonymity) return std::unexpected(anonymity.error());
+    GRAPEVINE_TRY(CheckVersion());
+    GRAPEVINE_ASSIGN(const auto& anonymity, ReadSmall(bytes, 0, "MSPIdentityAnonymity"));
     if (identity_.is_anonymous()) {
-      if (anonymity->numbers[1] == ::common::MSPIdentityAnonymity::ANONYMOUS) return {};
+      if (anonymity.numbers[1] == ::common::MSPIdentityAnonymity::ANONYMOUS) return {};
       return Fail(ErrorCode::kDenied, "Idemix identities are anonymous");
     }
-    if (anonymity->numbers[1] == ::common::MSPIdentityAnonymity::NOMINAL) return {};
+    if (anonymity.numbers[1] == ::common::MSPIdentityAnonymity::NOMINAL) return {};
     return Fail(ErrorCode::kDenied, "X.509 identities are not anonymous");
   }
 
   Result<void> TakeApart(ByteView combined, std::vector<Principal>& parts) const {
-    if (auto known = CheckVersion(); !known) return known;
+    GRAPEVINE_TRY(CheckVersion());
     return AddParts(combined, parts);
   }
 

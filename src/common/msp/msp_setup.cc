@@ -37,7 +37,7 @@ class Setup {
     for (const Step step : {&Setup::ReadHashes, &Setup::ReadAuthorities, &Setup::ReadRevocationLists,
                             &Setup::CheckAuthorities, &Setup::ReadTlsAuthorities, &Setup::ReadOrganizationalUnits,
                             &Setup::ReadNodeOus, &Setup::ReadAdministrators}) {
-      if (auto done = (this->*step)(); !done) return done;
+      GRAPEVINE_TRY((this->*step)());
     }
     return {};
   }
@@ -91,18 +91,14 @@ class Setup {
   // Loaded as they are first: sanitising one needs the chain, and so all others.
   Result<void> ReadAuthorities() {
     if (config_.root_certs().empty()) return Fail(ErrorCode::kInvalid, "root_certs is empty; expected at least one CA");
-    auto roots = ParseCertificates(config_.root_certs(), "root_certs");
-    if (!roots) return std::unexpected(roots.error());
-    auto intermediates = ParseCertificates(config_.intermediate_certs(), "intermediate_certs");
-    if (!intermediates) return std::unexpected(intermediates.error());
-    state_.roots = std::move(*roots);
-    state_.intermediates = std::move(*intermediates);
-    auto sane_roots = SanitiseAll(state_.roots, "root_certs");
-    if (!sane_roots) return std::unexpected(sane_roots.error());
-    auto sane_intermediates = SanitiseAll(state_.intermediates, "intermediate_certs");
-    if (!sane_intermediates) return std::unexpected(sane_intermediates.error());
-    state_.roots = std::move(*sane_roots);
-    state_.intermediates = std::move(*sane_intermediates);
+    GRAPEVINE_ASSIGN(auto&& roots, ParseCertificates(config_.root_certs(), "root_certs"));
+    GRAPEVINE_ASSIGN(auto&& intermediates, ParseCertificates(config_.intermediate_certs(), "intermediate_certs"));
+    state_.roots = std::move(roots);
+    state_.intermediates = std::move(intermediates);
+    GRAPEVINE_ASSIGN(auto&& sane_roots, SanitiseAll(state_.roots, "root_certs"));
+    GRAPEVINE_ASSIGN(auto&& sane_intermediates, SanitiseAll(state_.intermediates, "intermediate_certs"));
+    state_.roots = std::move(sane_roots);
+    state_.intermediates = std::move(sane_intermediates);
     return {};
   }
 
@@ -148,11 +144,11 @@ class Setup {
 
   Result<void> CheckAuthorities() {
     for (const CertificatePtr& root : state_.roots) {
-      if (auto good = CheckAuthority(*root, state_.FindChain(root), "root_certs"); !good) return good;
+      GRAPEVINE_TRY(CheckAuthority(*root, state_.FindChain(root), "root_certs"));
     }
     for (const CertificatePtr& intermediate : state_.intermediates) {
       const auto chain = state_.FindChain(intermediate);
-      if (auto good = CheckAuthority(*intermediate, chain, "intermediate_certs"); !good) return good;
+      GRAPEVINE_TRY(CheckAuthority(*intermediate, chain, "intermediate_certs"));
       for (std::size_t i = 1; i < chain->size(); ++i) state_.internal_authorities.insert((*chain)[i]->der());
     }
     return {};
@@ -170,23 +166,22 @@ class Setup {
   }
 
   Result<void> ReadTlsAuthorities() {
-    auto roots = ParseCertificates(config_.tls_root_certs(), "tls_root_certs");
-    if (!roots) return std::unexpected(roots.error());
-    auto intermediates = ParseCertificates(config_.tls_intermediate_certs(), "tls_intermediate_certs");
-    if (!intermediates) return std::unexpected(intermediates.error());
+    GRAPEVINE_ASSIGN(auto&& roots, ParseCertificates(config_.tls_root_certs(), "tls_root_certs"));
+    GRAPEVINE_ASSIGN(auto&& intermediates,
+                     ParseCertificates(config_.tls_intermediate_certs(), "tls_intermediate_certs"));
     const auto check = [&](const std::vector<CertificatePtr>& authorities, const char* field) -> Result<void> {
       for (const CertificatePtr& authority : authorities) {
-        const auto chain = FindUniqueChain(authority, *roots, *intermediates);
-        if (auto good = CheckAuthority(*authority, chain, field); !good) return good;
+        const auto chain = FindUniqueChain(authority, roots, intermediates);
+        GRAPEVINE_TRY(CheckAuthority(*authority, chain, field));
       }
       return {};
     };
-    if (auto good = check(*roots, "tls_root_certs"); !good) return good;
-    if (auto good = check(*intermediates, "tls_intermediate_certs"); !good) return good;
-    AddBundled(config_.tls_root_certs(), *roots);
-    AddBundled(config_.tls_intermediate_certs(), *intermediates);
-    state_.tls_roots = std::move(*roots);
-    state_.tls_intermediates = std::move(*intermediates);
+    GRAPEVINE_TRY(check(roots, "tls_root_certs"));
+    GRAPEVINE_TRY(check(intermediates, "tls_intermediate_certs"));
+    AddBundled(config_.tls_root_certs(), roots);
+    AddBundled(config_.tls_intermediate_certs(), intermediates);
+    state_.tls_roots = std::move(roots);
+    state_.tls_intermediates = std::move(intermediates);
     return {};
   }
 
@@ -200,22 +195,19 @@ class Setup {
   }
 
   Result<std::string> FindCertifiersIdentifier(const std::string& pem) {
-    auto certificate = Parse(pem);
-    if (!certificate) return std::unexpected(certificate.error());
-    auto sanitised = state_.Sanitise(*certificate, state_.FindChain(*certificate));
-    if (!sanitised) return std::unexpected(sanitised.error());
-    if (Contains(state_.roots, **sanitised)) return state_.Identifier({&*sanitised, 1});
-    if (!Contains(state_.intermediates, **sanitised)) {
+    GRAPEVINE_ASSIGN(auto&& certificate, Parse(pem));
+    GRAPEVINE_ASSIGN(auto&& sanitised, state_.Sanitise(certificate, state_.FindChain(certificate)));
+    if (Contains(state_.roots, *sanitised)) return state_.Identifier({&sanitised, 1});
+    if (!Contains(state_.intermediates, *sanitised)) {
       return Fail(ErrorCode::kInvalid, "'{}' is neither in root_certs nor in intermediate_certs",
-                  (*sanitised)->subject_text());
+                  sanitised->subject_text());
     }
-    if (state_.internal_authorities.contains((*sanitised)->der())) {
+    if (state_.internal_authorities.contains(sanitised->der())) {
       return Fail(ErrorCode::kInvalid, "'{}' issues certificate authorities and may not issue identities",
-                  (*sanitised)->subject_text());
+                  sanitised->subject_text());
     }
-    const auto chain = state_.FindChain(*sanitised);
-    if (!chain) return std::unexpected(chain.error());
-    return state_.Identifier(*chain);
+    GRAPEVINE_ASSIGN(const auto& chain, state_.FindChain(sanitised));
+    return state_.Identifier(chain);
   }
 
   Result<void> ReadOrganizationalUnits() {
@@ -260,9 +252,7 @@ class Setup {
     for (const Role& role : roles) {
       // A role counts as configured even if its name is empty.
       if (state_.version < role.since || !role.is_present) continue;
-      auto node_ou = ReadNodeOu(role.unit, role.name);
-      if (!node_ou) return std::unexpected(node_ou.error());
-      role.target = std::move(*node_ou);
+      GRAPEVINE_ASSIGN(role.target, ReadNodeOu(role.unit, role.name));
       state_.node_ous_enabled = true;
     }
     return {};

@@ -33,7 +33,7 @@ class Builder {
 
   Result<void> Add(const std::string& path, const PolicyGroup& group) {
     for (const auto& [name, child] : group.groups) {
-      if (auto added = Add(path + "/" + name, child); !added) return added;
+      GRAPEVINE_TRY(Add(path + "/" + name, child));
     }
     for (const auto& [name, definition] : group.policies) {
       auto policy = Make(path, group, definition);
@@ -86,7 +86,7 @@ class Builder {
 
 Result<std::shared_ptr<const PolicyTree>> PolicyTree::Create(const PolicyGroup& channel, MspManagerPtr manager) {
   Builder builder(manager);
-  if (auto added = builder.Add("/Channel", channel); !added) return std::unexpected(added.error());
+  GRAPEVINE_TRY(builder.Add("/Channel", channel));
   return std::shared_ptr<const PolicyTree>(new PolicyTree(builder.Take(), std::move(manager)));
 }
 

@@ -25,10 +25,10 @@ bool SurvivesReencoding(const Certificate& certificate) {
 base::Result<CertificatePtr> Sanitize(const CertificatePtr& certificate, const Certificate& issuer) {
   const crypto::KeyAlgorithm curve = issuer.public_key().algorithm();
   if (!certificate->signed_with_ecdsa() || !crypto::IsEcdsa(curve)) return certificate;
-  auto signature = crypto::ParseEcdsaSignature(SignatureOf(*certificate), crypto::TrailingBytes::kRefused);
-  if (!signature) return std::unexpected(signature.error());
-  if (crypto::IsLowS(signature->s, curve)) return certificate;
-  auto low = crypto::LowerS(signature->s, curve);
+  GRAPEVINE_ASSIGN(auto&& signature,
+                   crypto::ParseEcdsaSignature(SignatureOf(*certificate), crypto::TrailingBytes::kRefused));
+  if (crypto::IsLowS(signature.s, curve)) return certificate;
+  auto low = crypto::LowerS(signature.s, curve);
   if (!low) {
     return base::Fail(base::ErrorCode::kInvalid, "the signature of '{}' is out of range", certificate->subject_text());
   }
@@ -36,9 +36,9 @@ base::Result<CertificatePtr> Sanitize(const CertificatePtr& certificate, const C
     return base::Fail(base::ErrorCode::kInvalid, "'{}' has surplus bytes, with which Fabric cannot sanitise it",
                       certificate->subject_text());
   }
-  signature->s = std::move(*low);
+  signature.s = std::move(*low);
   return Certificate::FromDer(
-      AssembleSigned(certificate->tbs(), certificate->signature_algorithm(), crypto::EncodeEcdsaSignature(*signature)));
+      AssembleSigned(certificate->tbs(), certificate->signature_algorithm(), crypto::EncodeEcdsaSignature(signature)));
 }
 
 std::string AssembleSigned(base::ByteView tbs, base::ByteView algorithm, base::ByteView signature) {

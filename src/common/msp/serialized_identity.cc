@@ -54,9 +54,8 @@ std::string SerializeIdentity(const std::string& msp_id, const std::string& pem)
 }
 
 Result<wire::PkiId> ComputePkiId(base::ByteView serialized) {
-  const auto identity = ParseRemoteIdentity(serialized);
-  if (!identity) return std::unexpected(identity.error());
-  return *wire::PkiId::From(crypto::Sha256({identity->msp_id, identity->id_bytes}).view());
+  GRAPEVINE_ASSIGN(const auto& identity, ParseRemoteIdentity(serialized));
+  return *wire::PkiId::From(crypto::Sha256({identity.msp_id, identity.id_bytes}).view());
 }
 
 Result<void> CheckWellFormed(base::ByteView id_bytes) {

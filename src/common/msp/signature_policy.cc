@@ -187,7 +187,7 @@ Result<PolicyPtr> MakeSignaturePolicy(base::ByteView encoded, MspManagerPtr mana
   if (versions == PolicyVersions::kZero && envelope.version != 0) {
     return Fail(ErrorCode::kInvalid, "signature policy of version {}; expected 0", envelope.version);
   }
-  if (auto good = CheckRules(envelope); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(CheckRules(envelope));
   return std::make_shared<const SignaturePolicy>(std::move(envelope), std::move(manager));
 }
 

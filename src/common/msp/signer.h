@@ -16,9 +16,8 @@ using Signer = std::function<base::Result<base::Bytes>(base::ByteView message)>;
 // Returns a signer that uses the key of the local identity.
 inline Signer SignerOf(const LocalMsp& local) {
   return [key = local.key, hash = local.identity->hash()](base::ByteView message) -> base::Result<base::Bytes> {
-    auto signature = key.Sign(message, hash);
-    if (!signature) return std::unexpected(signature.error());
-    return base::Bytes(std::move(*signature));
+    GRAPEVINE_ASSIGN(auto&& signature, key.Sign(message, hash));
+    return base::Bytes(std::move(signature));
   };
 }
 

@@ -112,7 +112,7 @@ base::Result<FlatMessage> ReadFlat(base::ByteView message, std::initializer_list
 base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, base::Bytes& bytes) {
   if (!IsUsualEncoding(*type.GetDescriptor(), bytes, 0)) {
     const std::unique_ptr<google::protobuf::Message> message(type.New());
-    if (auto decoded = DecodeInto(bytes, *message); !decoded) return std::unexpected(decoded.error());
+    GRAPEVINE_TRY(DecodeInto(bytes, *message));
     bytes = base::Bytes(message->SerializeAsString());
   }
   return ReadFlat(bytes);

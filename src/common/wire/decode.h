@@ -22,7 +22,7 @@ base::Result<void> DecodeInto(base::ByteView bytes, google::protobuf::Message& m
 template <typename Message>
 base::Result<Message> Decode(base::ByteView bytes) {
   base::Result<Message> message;
-  if (auto decoded = DecodeInto(bytes, *message); !decoded) return std::unexpected(decoded.error());
+  GRAPEVINE_TRY(DecodeInto(bytes, *message));
   return message;
 }
 

@@ -55,7 +55,7 @@ Result<std::string> ReadEntry(const ArchiveEntry& entry, const ReadContent& take
 
 Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
                          const std::function<Result<void>(const ArchiveEntry&, const ReadContent&)>& visit) {
-  if (auto checked = CheckGzip(bytes); !checked) return checked;
+  GRAPEVINE_TRY(CheckGzip(bytes));
   const std::unique_ptr<::archive, Closer> archive(archive_read_new());
   archive_read_support_filter_gzip(archive.get());
   archive_read_support_format_tar(archive.get());
@@ -86,11 +86,11 @@ Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
       std::string content;
       // Growing would copy a package's code. The header's size is only a claim, so the archive's own size bounds it.
       content.reserve(std::min({wanted, static_cast<std::size_t>(archive_entry_size(entry)), 2 * bytes.size()}));
-      if (auto taken = take(wanted, &content); !taken) return std::unexpected(taken.error());
+      GRAPEVINE_TRY(take(wanted, &content));
       return content;
     });
     if (!visited) return visited;
-    if (auto skipped = take(std::string::npos, nullptr); !skipped) return skipped;
+    GRAPEVINE_TRY(take(std::string::npos, nullptr));
   }
 }
 

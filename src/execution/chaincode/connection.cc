@@ -66,9 +66,8 @@ Result<std::string> Fill(ByteView text, const Result<ordered_json>& values) {
     const std::size_t close = text.find(kClose);
     if (close == ByteView::npos) return Fail(ErrorCode::kInvalid, "connection.json has a template that does not end");
     if (!values) return std::unexpected(values.error());
-    const auto value = Look(*values, base::Trim(text.substr(0, close), " "));
-    if (!value) return value;
-    filled += *value;
+    GRAPEVINE_ASSIGN(const auto& value, Look(*values, base::Trim(text.substr(0, close), " ")));
+    filled += value;
     text.remove_prefix(close + kClose.size());
   }
   return filled + std::string(text);
@@ -127,9 +126,8 @@ class Members {
 
 Result<Connection> ParseConnection(ByteView text, ByteView values_text) {
   const auto values = ParseValues(values_text);
-  const auto object = ParseObject(text, "connection.json");
-  if (!object) return std::unexpected(object.error());
-  Members members(*object, values);
+  GRAPEVINE_ASSIGN(const auto& object, ParseObject(text, "connection.json"));
+  Members members(object, values);
   Connection connection;
   connection.address = members.NeededText("address");
   connection.dial_timeout = members.Time("dial_timeout", connection.dial_timeout);
@@ -169,9 +167,8 @@ bool IsService(const Package& package) { return EqualsInAnyCase(package.metadata
 
 Result<Connection> ConnectionOf(const Package& package, ByteView values) {
   if (!IsService(package)) return Fail(ErrorCode::kInvalid, "docker build failed: docker build is disabled");
-  const auto connection = ReadCodeFile(package.code, "connection.json");
-  if (!connection) return std::unexpected(connection.error());
-  return ParseConnection(*connection, values);
+  GRAPEVINE_ASSIGN(const auto& connection, ReadCodeFile(package.code, "connection.json"));
+  return ParseConnection(connection, values);
 }
 
 }  // namespace grapevine::chaincode

@@ -81,10 +81,9 @@ std::string MetadataOf(const Record& record) {
 
 Result<std::optional<::lifecycle::StateMetadata>> ReadMetadata(const ReadKey& get, const char* space,
                                                                const std::string& name) {
-  const auto value = get(MetadataKey(space, name));
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  auto metadata = wire::Decode<::lifecycle::StateMetadata>(**value);
+  GRAPEVINE_ASSIGN(const auto& value, get(MetadataKey(space, name)));
+  if (!value) return std::nullopt;
+  auto metadata = wire::Decode<::lifecycle::StateMetadata>(*value);
   if (!metadata) return base::Wrap(metadata.error(), "could not unmarshal metadata for namespace {}/{}", space, name);
   return std::move(*metadata);
 }
@@ -92,19 +91,17 @@ Result<std::optional<::lifecycle::StateMetadata>> ReadMetadata(const ReadKey& ge
 Result<::lifecycle::StateData> ReadField(const ReadKey& get, const char* space, const std::string& name,
                                          const char* field) {
   const std::string key = FieldKey(space, name, field);
-  const auto value = get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return ::lifecycle::StateData();
-  auto data = wire::Decode<::lifecycle::StateData>(**value);
+  GRAPEVINE_ASSIGN(const auto& value, get(key));
+  if (!value) return ::lifecycle::StateData();
+  auto data = wire::Decode<::lifecycle::StateData>(*value);
   if (!data) return base::Wrap(data.error(), "could not unmarshal state for key {}", key);
   return data;
 }
 
 template <typename Message>
 Result<void> ReadMessage(const ReadKey& get, const std::string& name, const char* field, Message& message) {
-  const auto data = ReadField(get, kDefinitions, name, field);
-  if (!data) return std::unexpected(data.error());
-  auto decoded = wire::DecodeInto(data->bytes(), message);
+  GRAPEVINE_ASSIGN(const auto& data, ReadField(get, kDefinitions, name, field));
+  auto decoded = wire::DecodeInto(data.bytes(), message);
   if (!decoded)
     return base::Wrap(decoded.error(), "could not unmarshal state for key {}", FieldKey(kDefinitions, name, field));
   return {};
@@ -120,23 +117,21 @@ Result<Parameters> ReadParameters(const ReadKey& get, const std::string& name) {
 }
 
 Result<void> WriteRecord(const ReadKey& get, const WriteKey& put, const std::string& name, const Record& record) {
-  const auto metadata = ReadMetadata(get, record.space, name);
-  if (!metadata) return std::unexpected(metadata.error());
+  GRAPEVINE_ASSIGN(const auto& metadata, ReadMetadata(get, record.space, name));
   std::map<std::string, std::string> existing;
-  if (*metadata) {
-    for (const std::string& field : (*metadata)->fields()) {
-      const auto value = get(FieldKey(record.space, name, field));
-      if (!value) return std::unexpected(value.error());
-      existing[field] = value->value_or("");
+  if (metadata) {
+    for (const std::string& field : metadata->fields()) {
+      GRAPEVINE_ASSIGN(const auto& value, get(FieldKey(record.space, name, field)));
+      existing[field] = value.value_or("");
     }
   }
   for (const auto& [field, data] : record.fields) {
     const auto old = existing.find(field);
     if (old != existing.end() && old->second == data) continue;
-    if (auto written = put(FieldKey(record.space, name, field), data); !written) return written;
+    GRAPEVINE_TRY(put(FieldKey(record.space, name, field), data));
   }
   const std::string new_metadata = MetadataOf(record);
-  if (*metadata && (*metadata)->SerializeAsString() == new_metadata) return {};
+  if (metadata && metadata->SerializeAsString() == new_metadata) return {};
   return put(MetadataKey(record.space, name), new_metadata);
 }
 
@@ -147,32 +142,26 @@ const char* Text(bool value) { return value ? "true" : "false"; }
 // ---- Definitions
 
 Result<std::int64_t> ReadSequence(const ReadKey& get, const std::string& name) {
-  const auto data = ReadField(get, kDefinitions, name, kSequence);
-  if (!data) return std::unexpected(data.error());
-  return data->int64();
+  GRAPEVINE_ASSIGN(const auto& data, ReadField(get, kDefinitions, name, kSequence));
+  return data.int64();
 }
 
 Result<std::optional<Definition>> ReadDefinition(const ReadKey& get, const std::string& name) {
-  const auto metadata = ReadMetadata(get, kDefinitions, name);
-  if (!metadata) return std::unexpected(metadata.error());
-  if (!*metadata) return std::nullopt;
-  const auto sequence = ReadSequence(get, name);
-  if (!sequence) return std::unexpected(sequence.error());
-  auto parameters = ReadParameters(get, name);
-  if (!parameters) return std::unexpected(parameters.error());
-  return Definition{.sequence = *sequence, .parameters = std::move(*parameters)};
+  GRAPEVINE_ASSIGN(const auto& metadata, ReadMetadata(get, kDefinitions, name));
+  if (!metadata) return std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& sequence, ReadSequence(get, name));
+  GRAPEVINE_ASSIGN(auto&& parameters, ReadParameters(get, name));
+  return Definition{.sequence = sequence, .parameters = std::move(parameters)};
 }
 
 Result<validation::CollectionTablePtr> ReadCollections(const ReadKey& get, const std::string& name) {
-  const auto metadata = ReadMetadata(get, kDefinitions, name);
-  if (!metadata) return std::unexpected(metadata.error());
-  if (!*metadata) return validation::ShareCollections({});
+  GRAPEVINE_ASSIGN(const auto& metadata, ReadMetadata(get, kDefinitions, name));
+  if (!metadata) return validation::ShareCollections({});
   for (const char* field : {kSequence, kEndorsementInfo, kValidationInfo}) {
-    if (const auto value = get(FieldKey(kDefinitions, name, field)); !value) return std::unexpected(value.error());
+    GRAPEVINE_TRY(get(FieldKey(kDefinitions, name, field)));
   }
-  const auto package = ReadField(get, kDefinitions, name, kCollections);
-  if (!package) return std::unexpected(package.error());
-  if (auto table = validation::ShareCollections(package->bytes())) return table;
+  GRAPEVINE_ASSIGN(const auto& package, ReadField(get, kDefinitions, name, kCollections));
+  if (auto table = validation::ShareCollections(package.bytes())) return table;
   return base::Fail(base::ErrorCode::kInvalid, "could not unmarshal state for key {}",
                     FieldKey(kDefinitions, name, kCollections));
 }
@@ -185,34 +174,29 @@ Result<void> WriteDefinition(const ReadKey& get, const WriteKey& put, const std:
 // ---- Approvals
 
 Result<bool> IsApproved(const ReadKey& get, const std::string& name, std::int64_t sequence) {
-  const auto metadata = ReadMetadata(get, kDefinitions, ApprovedName(name, sequence));
-  if (!metadata) return std::unexpected(metadata.error());
-  return metadata->has_value();
+  GRAPEVINE_ASSIGN(const auto& metadata, ReadMetadata(get, kDefinitions, ApprovedName(name, sequence)));
+  return metadata.has_value();
 }
 
 Result<std::optional<Approval>> ReadApproval(const ReadKey& get, const std::string& name, std::int64_t sequence,
                                              const std::function<bool(const Parameters&)>& wants_package) {
   const std::string approved = ApprovedName(name, sequence);
-  const auto metadata = ReadMetadata(get, kDefinitions, approved);
-  if (!metadata) return std::unexpected(metadata.error());
-  if (!*metadata) return std::nullopt;
-  auto parameters = ReadParameters(get, approved);
-  if (!parameters) return std::unexpected(parameters.error());
-  Approval approval{.parameters = std::move(*parameters), .package_id = {}};
+  GRAPEVINE_ASSIGN(const auto& metadata, ReadMetadata(get, kDefinitions, approved));
+  if (!metadata) return std::nullopt;
+  GRAPEVINE_ASSIGN(auto&& parameters, ReadParameters(get, approved));
+  Approval approval{.parameters = std::move(parameters), .package_id = {}};
   if (!wants_package(approval.parameters)) return approval;
-  const auto source = ReadMetadata(get, kSources, approved);
-  if (!source) return std::unexpected(source.error());
-  if (!*source) return approval;
-  const auto package = ReadField(get, kSources, approved, kPackageId);
-  if (!package) return std::unexpected(package.error());
-  approval.package_id = package->string();
+  GRAPEVINE_ASSIGN(const auto& source, ReadMetadata(get, kSources, approved));
+  if (!source) return approval;
+  GRAPEVINE_ASSIGN(const auto& package, ReadField(get, kSources, approved, kPackageId));
+  approval.package_id = package.string();
   return approval;
 }
 
 Result<void> WriteApproval(const ReadKey& get, const WriteKey& put, const std::string& name, std::int64_t sequence,
                            const Parameters& parameters, const std::string& package_id) {
   const std::string approved = ApprovedName(name, sequence);
-  if (auto written = WriteRecord(get, put, approved, RecordOf(parameters)); !written) return written;
+  GRAPEVINE_TRY(WriteRecord(get, put, approved, RecordOf(parameters)));
   return WriteRecord(get, put, approved, PackageRecord(package_id));
 }
 
@@ -220,15 +204,13 @@ Result<std::vector<std::string>> FindMismatches(const ReadKey& get, const std::s
                                                 const Parameters& parameters) {
   const std::string approved = ApprovedName(name, sequence);
   const Record record = RecordOf(parameters);
-  const auto metadata = get(MetadataKey(record.space, approved));
-  if (!metadata) return std::unexpected(metadata.error());
+  GRAPEVINE_ASSIGN(const auto& metadata, get(MetadataKey(record.space, approved)));
   std::vector<std::string> mismatches;
   for (const auto& [field, data] : record.fields) {
-    const auto hash = get(FieldKey(record.space, approved, field));
-    if (!hash) return std::unexpected(hash.error());
-    if (*hash != crypto::Sha256(data).ToString()) mismatches.emplace_back(field);
+    GRAPEVINE_ASSIGN(const auto& hash, get(FieldKey(record.space, approved, field)));
+    if (hash != crypto::Sha256(data).ToString()) mismatches.emplace_back(field);
   }
-  if (*metadata != crypto::Sha256(MetadataOf(record)).ToString()) return std::vector<std::string>{record.type};
+  if (metadata != crypto::Sha256(MetadataOf(record)).ToString()) return std::vector<std::string>{record.type};
   return mismatches;
 }
 

@@ -35,18 +35,15 @@ std::optional<std::pair<std::string, std::string>> PlaceOfIndex(ByteView path) {
 }  // namespace
 
 Result<IndexFiles> ReadIndexFiles(ByteView package) {
-  const auto parsed = ParsePackage(package);
-  if (!parsed) return std::unexpected(parsed.error());
+  GRAPEVINE_ASSIGN(const auto& parsed, ParsePackage(package));
   IndexFiles files;
-  const auto read = ReadArchive(parsed->code, kMaxUnpackedBytes,
-                                [&](const ArchiveEntry& entry, const ReadContent& content) -> Result<void> {
-                                  auto place = PlaceOfIndex(entry.name);
-                                  if (!place || entry.kind != ArchiveEntry::Kind::kFile) return {};
-                                  auto file = ReadEntry(entry, content, kMaxDescriptionBytes);
-                                  if (!file) return std::unexpected(file.error());
-                                  files[std::move(*place)] = std::move(*file);
-                                  return {};
-                                });
+  const auto read = ReadArchive(
+      parsed.code, kMaxUnpackedBytes, [&](const ArchiveEntry& entry, const ReadContent& content) -> Result<void> {
+        auto place = PlaceOfIndex(entry.name);
+        if (!place || entry.kind != ArchiveEntry::Kind::kFile) return {};
+        GRAPEVINE_ASSIGN(files[std::move(*place)], ReadEntry(entry, content, kMaxDescriptionBytes));
+        return {};
+      });
   if (!read) return std::unexpected(read.error());
   return files;
 }

@@ -41,11 +41,9 @@ std::optional<std::pair<std::string, std::string>> ParseFileName(base::ByteView 
 
 Result<std::string> ReadPackage(base::FileSystem& files, const std::string& folder, const std::string& id) {
   const std::string path = FileOf(folder, id);
-  const auto file = files.OpenForRead(path);
-  if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->Size();
-  if (!size) return std::unexpected(size.error());
-  auto bytes = (*file)->ReadAt(0, static_cast<std::size_t>(*size));
+  GRAPEVINE_ASSIGN(const auto& file, files.OpenForRead(path));
+  GRAPEVINE_ASSIGN(const auto& size, file->Size());
+  auto bytes = file->ReadAt(0, static_cast<std::size_t>(size));
   if (!bytes || PackageId(id.substr(0, id.rfind(':')), *bytes) == id) return bytes;
   return Fail(ErrorCode::kCorrupt, "'{}' is damaged, its {} bytes lack the hash in its name: install the package again",
               path, bytes->size());
@@ -54,17 +52,16 @@ Result<std::string> ReadPackage(base::FileSystem& files, const std::string& fold
 Result<void> Save(base::FileSystem& files, const ProtectFile& protect, const std::string& folder, const std::string& id,
                   base::ByteView package) {
   const std::string path = FileOf(folder, id);
-  if (auto made = files.MakeFolder(folder); !made) return made;
+  GRAPEVINE_TRY(files.MakeFolder(folder));
   {
-    const auto file = files.OpenForAppend(path + kUnfinished);
-    if (!file) return std::unexpected(file.error());
-    if (auto hidden = protect ? protect(path + kUnfinished) : Result<void>(); !hidden) return hidden;
+    GRAPEVINE_ASSIGN(const auto& file, files.OpenForAppend(path + kUnfinished));
+    GRAPEVINE_TRY(protect ? protect(path + kUnfinished) : Result<void>());
     // An earlier attempt may have left something.
-    if (auto emptied = (*file)->Truncate(0); !emptied) return emptied;
-    if (auto written = (*file)->Append(package); !written) return written;
-    if (auto synced = (*file)->Sync(); !synced) return synced;
+    GRAPEVINE_TRY(file->Truncate(0));
+    GRAPEVINE_TRY(file->Append(package));
+    GRAPEVINE_TRY(file->Sync());
   }
-  if (auto renamed = files.Rename(path + kUnfinished, path); !renamed) return renamed;
+  GRAPEVINE_TRY(files.Rename(path + kUnfinished, path));
   return files.SyncFolder(folder);
 }
 

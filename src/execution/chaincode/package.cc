@@ -98,9 +98,7 @@ Result<Package> ParsePackage(base::ByteView bytes) {
           code = std::move(*file);
           return {};
         }
-        auto parsed = ParseMetadata(*file);
-        if (!parsed) return std::unexpected(parsed.error());
-        metadata = std::move(*parsed);
+        GRAPEVINE_ASSIGN(metadata, ParseMetadata(*file));
         return {};
       });
   if (!read) return std::unexpected(read.error());
@@ -108,7 +106,7 @@ Result<Package> ParsePackage(base::ByteView bytes) {
   if (!metadata) {
     return Fail(ErrorCode::kInvalid, "did not find any package metadata (missing {})", kMetadataFile);
   }
-  if (auto checked = CheckLabel(metadata->label); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(CheckLabel(metadata->label));
   const auto whole =
       ReadArchive(*code, kMaxUnpackedBytes, [](const ArchiveEntry&, const ReadContent&) -> Result<void> { return {}; });
   if (!whole) return base::Wrap(whole.error(), "error retrieving DB artifacts from code package");
@@ -120,13 +118,11 @@ Result<std::string> ReadCodeFile(base::ByteView code, base::ByteView name) {
   std::optional<std::string> found;
   const auto read =
       ReadArchive(code, kMaxUnpackedBytes, [&](const ArchiveEntry& entry, const ReadContent& content) -> Result<void> {
-        if (auto checked = CheckCodeEntry(entry); !checked) return checked;
+        GRAPEVINE_TRY(CheckCodeEntry(entry));
         base::ByteView path = entry.name;
         while (path.starts_with("./")) path.remove_prefix(2);
         if (path != name || entry.kind != ArchiveEntry::Kind::kFile) return {};
-        auto file = ReadEntry(entry, content, kMaxDescriptionBytes);
-        if (!file) return std::unexpected(file.error());
-        found = std::move(*file);
+        GRAPEVINE_ASSIGN(found, ReadEntry(entry, content, kMaxDescriptionBytes));
         return {};
       });
   if (!read) return std::unexpected(read.error());
@@ -138,18 +134,17 @@ Result<void> UnpackCode(base::ByteView code, const std::function<Result<void>(Co
                         std::size_t part_bytes) {
   return ReadArchive(code, kMaxUnpackedBytes,
                      [&](const ArchiveEntry& entry, const ReadContent& content) -> Result<void> {
-                       if (auto checked = CheckCodeEntry(entry); !checked) return checked;
+                       GRAPEVINE_TRY(CheckCodeEntry(entry));
                        if (entry.kind == ArchiveEntry::Kind::kFolder) {
                          return take({.path = entry.name, .is_folder = true, .mode = entry.mode, .content = {}});
                        }
                        for (bool continues = false;; continues = true) {
-                         auto part = content(part_bytes);
-                         if (!part) return std::unexpected(part.error());
-                         const bool is_last = part->size() < part_bytes;
+                         GRAPEVINE_ASSIGN(auto&& part, content(part_bytes));
+                         const bool is_last = part.size() < part_bytes;
                          auto taken = take({.path = entry.name,
                                             .is_folder = false,
                                             .mode = entry.mode,
-                                            .content = std::move(*part),
+                                            .content = std::move(part),
                                             .continues = continues});
                          if (!taken || is_last) return taken;
                        }

@@ -52,9 +52,8 @@ Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& re
 
 Result<base::WallTime> CheckPolicy(const msp::ChannelConfig& config, const std::string& policy,
                                    const msp::SignedData& request) {
-  const auto signer = FindSigner(config, policy, request, nullptr);
-  if (!signer) return std::unexpected(signer.error());
-  return (*signer)->not_after();
+  GRAPEVINE_ASSIGN(const auto& signer, FindSigner(config, policy, request, nullptr));
+  return signer->not_after();
 }
 
 Result<msp::IdentityPtr> FindPermitted(const msp::ChannelConfig& config, const std::string& resource,
@@ -72,10 +71,9 @@ Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const std::
 }
 
 Result<msp::IdentityPtr> FindMember(const msp::Msp& organization, base::ByteView identity) {
-  const auto parsed = msp::ParseSerializedIdentity(identity);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (parsed->msp_id == organization.id()) return organization.Deserialize(parsed->id_bytes);
-  return Fail(ErrorCode::kDenied, "expected MSP ID {}, received {}", organization.id(), parsed->msp_id);
+  GRAPEVINE_ASSIGN(const auto& parsed, msp::ParseSerializedIdentity(identity));
+  if (parsed.msp_id == organization.id()) return organization.Deserialize(parsed.id_bytes);
+  return Fail(ErrorCode::kDenied, "expected MSP ID {}, received {}", organization.id(), parsed.msp_id);
 }
 
 Result<void> CheckAdmin(const msp::Msp& organization, base::ByteView identity, SignedPart part) {

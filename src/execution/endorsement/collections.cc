@@ -38,15 +38,13 @@ Result<void> Collections::Load() {
                 chaincode_);
   }
   const auto get = [this](const std::string& key) { return ValueOf(simulation_.Get(kLifecycleNamespace, key)); };
-  const auto table = chaincode_ == kLifecycleNamespace ? validation::ShareCollections({})
-                                                       : chaincode::ReadCollections(get, chaincode_);
-  if (!table) return std::unexpected(table.error());
-  defined_ = *table;
+  GRAPEVINE_ASSIGN(defined_, chaincode_ == kLifecycleNamespace ? validation::ShareCollections({})
+                                                               : chaincode::ReadCollections(get, chaincode_));
   return {};
 }
 
 Result<void> Collections::CheckExists(const std::string& collection) {
-  if (auto loaded = Load(); !loaded) return loaded;
+  GRAPEVINE_TRY(Load());
   if (defined_->contains(collection)) return {};
   if (collection.starts_with(kImplicitCollectionPrefix) &&
       config_.application_organizations().contains(collection.substr(kImplicitCollectionPrefix.size()))) {
@@ -58,7 +56,7 @@ Result<void> Collections::CheckExists(const std::string& collection) {
 
 Result<Collections::Permission> Collections::PermissionOf(const std::string& collection, Signers signers) {
   if (const auto known = permissions_.find(collection); known != permissions_.end()) return known->second;
-  if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(Load());
   const auto defined = defined_->find(collection);
   if (defined == defined_->end() && !collection.starts_with(kImplicitCollectionPrefix)) {
     return Fail(ErrorCode::kNotFound, "collection {}/{}/{} could not be found", config_.channel_id(), chaincode_,
@@ -68,9 +66,9 @@ Result<Collections::Permission> Collections::PermissionOf(const std::string& col
   if (defined != defined_->end() && (defined->second.member_only_read || defined->second.member_only_write)) {
     // Borrowed for the moment.
     const msp::MspManagerPtr manager(std::shared_ptr<const void>(), &config_.msp_manager());
-    const auto policy = msp::MakeSignaturePolicy(defined->second.member_policy, manager, msp::PolicyVersions::kAll);
-    if (!policy) return std::unexpected(policy.error());
-    const bool is_member = (*policy)->EvaluateSigners(signers).has_value();
+    GRAPEVINE_ASSIGN(const auto& policy,
+                     msp::MakeSignaturePolicy(defined->second.member_policy, manager, msp::PolicyVersions::kAll));
+    const bool is_member = policy->EvaluateSigners(signers).has_value();
     permission.read = is_member || !defined->second.member_only_read;
     permission.write = is_member || !defined->second.member_only_write;
   }
@@ -80,9 +78,8 @@ Result<Collections::Permission> Collections::PermissionOf(const std::string& col
 
 Result<void> Collections::Check(const std::string& collection, Signers signers, bool Permission::* what,
                                 const char* name) {
-  const auto permission = PermissionOf(collection, signers);
-  if (!permission) return std::unexpected(permission.error());
-  if ((*permission).*what) return {};
+  GRAPEVINE_ASSIGN(const auto& permission, PermissionOf(collection, signers));
+  if (permission.*what) return {};
   return Fail(ErrorCode::kDenied,
               "tx creator does not have {} access permission on privatedata in chaincodeName:{} collectionName: {}",
               name, chaincode_, collection);

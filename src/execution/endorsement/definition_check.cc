@@ -70,7 +70,7 @@ Result<void> CheckIsChoice(const ::common::SignaturePolicy& rule) {
     return Fail(ErrorCode::kInvalid, "signature policy is not an OR concatenation, NOutOf {}", rule.n_out_of().n());
   }
   for (const ::common::SignaturePolicy& sub_rule : rule.n_out_of().rules()) {
-    if (auto good = CheckIsChoice(sub_rule); !good) return good;
+    GRAPEVINE_TRY(CheckIsChoice(sub_rule));
   }
   return {};
 }
@@ -92,7 +92,7 @@ Result<void> CheckMembers(const StaticCollectionConfig& collection, const msp::M
     return base::Wrap(good.error(), "collection-name: {} -- error in member org policy", name);
   }
   for (const ::common::MSPPrincipal& principal : policy.identities()) {
-    if (auto good = CheckMember(name, principal, members); !good) return good;
+    GRAPEVINE_TRY(CheckMember(name, principal, members));
   }
   return {};
 }
@@ -146,7 +146,7 @@ Result<void> CheckDefinition(const std::string& name, const std::string& version
       return Fail(ErrorCode::kInvalid, "collection-name: {} -- found duplicate in collection configuration",
                   collection);
     }
-    if (auto good = CheckCollection(config.static_collection_config(), members); !good) return good;
+    GRAPEVINE_TRY(CheckCollection(config.static_collection_config(), members));
   }
   return {};
 }

@@ -60,9 +60,7 @@ Result<Definition> ProposedDefinition(const ::lifecycle::CheckCommitReadinessArg
       arguments.validation_parameter().empty()
           ? wire::FieldWriter().Element(2, kDefaultEndorsementPolicy).Take()  // common.ApplicationPolicy
           : arguments.validation_parameter());
-  if (auto decoded = wire::DecodeInto(arguments.collections(), collections); !decoded) {
-    return std::unexpected(decoded.error());
-  }
+  GRAPEVINE_TRY(wire::DecodeInto(arguments.collections(), collections));
   return definition;
 }
 
@@ -70,21 +68,18 @@ Result<Mismatches> FindMismatches(const DefinitionReaders& readers, const std::s
                                   const Definition& definition) {
   Mismatches mismatches;
   for (const std::string& organization : readers.organizations) {
-    auto found = chaincode::FindMismatches(readers.approved_hashes(organization), name, definition.sequence,
-                                           definition.parameters);
-    if (!found) return std::unexpected(found.error());
-    mismatches[organization] = std::move(*found);
+    GRAPEVINE_ASSIGN(mismatches[organization], chaincode::FindMismatches(readers.approved_hashes(organization), name,
+                                                                         definition.sequence, definition.parameters));
   }
   return mismatches;
 }
 
 Result<Mismatches> CheckNextDefinition(const DefinitionReaders& readers, const std::string& name,
                                        const Definition& definition) {
-  const auto current = chaincode::ReadSequence(readers.definitions, name);
-  if (!current) return std::unexpected(current.error());
-  if (definition.sequence != *current + 1) {
+  GRAPEVINE_ASSIGN(const auto& current, chaincode::ReadSequence(readers.definitions, name));
+  if (definition.sequence != current + 1) {
     return Fail(ErrorCode::kInvalid, "requested sequence is {}, but new definition {} {}", definition.sequence,
-                texts::kWrongSequence, *current + 1);
+                texts::kWrongSequence, current + 1);
   }
   return FindMismatches(readers, name, definition);
 }
@@ -101,46 +96,40 @@ std::string DescribeReadiness(const Mismatches& mismatches) {
 }
 
 Result<std::string> DescribeDefinition(const DefinitionReaders& readers, const std::string& name) {
-  const auto definition = chaincode::ReadDefinition(readers.definitions, name);
-  if (!definition) return std::unexpected(definition.error());
-  if (!*definition) return Fail(ErrorCode::kNotFound, "namespace {} is not defined", name);
-  const auto mismatches = FindMismatches(readers, name, **definition);
-  if (!mismatches) return std::unexpected(mismatches.error());
+  GRAPEVINE_ASSIGN(const auto& definition, chaincode::ReadDefinition(readers.definitions, name));
+  if (!definition) return Fail(ErrorCode::kNotFound, "namespace {} is not defined", name);
+  GRAPEVINE_ASSIGN(const auto& mismatches, FindMismatches(readers, name, *definition));
   ::lifecycle::QueryChaincodeDefinitionResult result;
-  DescribeTerms(**definition, result);
-  for (const auto& [organization, parts] : *mismatches) (*result.mutable_approvals())[organization] = parts.empty();
+  DescribeTerms(*definition, result);
+  for (const auto& [organization, parts] : mismatches) (*result.mutable_approvals())[organization] = parts.empty();
   return result.SerializeAsString();
 }
 
 Result<std::string> DescribeDefinitions(const DefinitionReaders& readers, const std::vector<std::string>& names) {
   ::lifecycle::QueryChaincodeDefinitionsResult result;
   for (const std::string& name : names) {
-    const auto definition = chaincode::ReadDefinition(readers.definitions, name);
-    if (!definition) return std::unexpected(definition.error());
-    if (!*definition) continue;
+    GRAPEVINE_ASSIGN(const auto& definition, chaincode::ReadDefinition(readers.definitions, name));
+    if (!definition) continue;
     auto& described = *result.add_chaincode_definitions();
     described.set_name(name);
-    DescribeTerms(**definition, described);
+    DescribeTerms(*definition, described);
   }
   return result.SerializeAsString();
 }
 
 Result<std::string> DescribeApproved(const DefinitionReaders& readers, const std::string& name, std::int64_t sequence) {
   if (sequence == 0) {
-    const auto current = chaincode::ReadSequence(readers.definitions, name);
-    if (!current) return std::unexpected(current.error());
-    const auto has_next = chaincode::IsApproved(readers.approvals, name, *current + 1);
-    if (!has_next) return std::unexpected(has_next.error());
-    sequence = *has_next ? *current + 1 : *current;
+    GRAPEVINE_ASSIGN(const auto& current, chaincode::ReadSequence(readers.definitions, name));
+    GRAPEVINE_ASSIGN(const auto& has_next, chaincode::IsApproved(readers.approvals, name, current + 1));
+    sequence = has_next ? current + 1 : current;
   }
-  const auto approval = ReadWhole(readers, name, sequence);
-  if (!approval) return std::unexpected(approval.error());
-  if (!*approval) {
+  GRAPEVINE_ASSIGN(const auto& approval, ReadWhole(readers, name, sequence));
+  if (!approval) {
     return Fail(ErrorCode::kInvalid, "{} (name: '{}', sequence: '{}') on channel '{}'", texts::kNoApproval, name,
                 sequence, readers.channel);
   }
   ::lifecycle::QueryApprovedChaincodeDefinitionResult result;
-  DescribeApproval(sequence, **approval, result);
+  DescribeApproval(sequence, *approval, result);
   return result.SerializeAsString();
 }
 
@@ -148,12 +137,11 @@ Result<std::string> DescribeAllApproved(const DefinitionReaders& readers,
                                         const std::vector<std::pair<std::string, std::int64_t>>& names) {
   ::lifecycle::QueryApprovedChaincodeDefinitionsResult result;
   for (const auto& [name, sequence] : names) {
-    const auto approval = ReadWhole(readers, name, sequence);
-    if (!approval) return std::unexpected(approval.error());
-    if (!*approval) continue;
+    GRAPEVINE_ASSIGN(const auto& approval, ReadWhole(readers, name, sequence));
+    if (!approval) continue;
     auto& described = *result.add_approved_chaincode_definitions();
     described.set_name(name);
-    DescribeApproval(sequence, **approval, described);
+    DescribeApproval(sequence, *approval, described);
   }
   return result.SerializeAsString();
 }

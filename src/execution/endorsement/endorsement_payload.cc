@@ -6,11 +6,10 @@ namespace grapevine::endorsement {
 
 base::Result<std::string> OwnEvent(base::ByteView event, const std::string& chaincode,
                                    const std::string& transaction_id) {
-  auto decoded = wire::Decode<protos::ChaincodeEvent>(event);
-  if (!decoded) return std::unexpected(decoded.error());
-  decoded->set_chaincode_id(chaincode);
-  decoded->set_tx_id(transaction_id);
-  return decoded->SerializeAsString();
+  GRAPEVINE_ASSIGN(auto&& decoded, wire::Decode<protos::ChaincodeEvent>(event));
+  decoded.set_chaincode_id(chaincode);
+  decoded.set_tx_id(transaction_id);
+  return decoded.SerializeAsString();
 }
 
 }  // namespace grapevine::endorsement

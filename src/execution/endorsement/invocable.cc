@@ -57,21 +57,18 @@ Result<InvocableChaincode> FindInvocable(Simulation& simulation, const msp::Chan
   const bool has_lifecycle = validation::RulesOf(config) >= validation::Rules::kV2_0;
   std::int64_t sequence = 0;
   if (has_lifecycle) {
-    const auto read = ReadSequenceIn(simulation, name);
-    if (!read) return std::unexpected(read.error());
-    sequence = *read;
+    GRAPEVINE_ASSIGN(sequence, ReadSequenceIn(simulation, name));
   }
   if (sequence == 0) {
     // Chaincodes of the old lifecycle do not run here.
-    if (const auto legacy = simulation.Get(kLegacyNamespace, name); !legacy) return std::unexpected(legacy.error());
+    GRAPEVINE_TRY(simulation.Get(kLegacyNamespace, name));
     return Fail(ErrorCode::kNotFound, "chaincode {} not found", name);
   }
-  const auto definition = chaincode::ReadDefinition(PublicKeys(simulation.state()), name);
-  if (!definition) return std::unexpected(definition.error());
-  if (!*definition) return Fail(ErrorCode::kNotFound, "chaincode {} not found", name);
-  auto package_id = FindPackage(simulation.state(), config, organization, packages, name, **definition);
-  if (!package_id) return std::unexpected(package_id.error());
-  return Describe(std::move(*package_id), **definition);
+  GRAPEVINE_ASSIGN(const auto& definition, chaincode::ReadDefinition(PublicKeys(simulation.state()), name));
+  if (!definition) return Fail(ErrorCode::kNotFound, "chaincode {} not found", name);
+  GRAPEVINE_ASSIGN(auto&& package_id,
+                   FindPackage(simulation.state(), config, organization, packages, name, *definition));
+  return Describe(std::move(package_id), *definition);
 }
 
 Result<void> RecordDefinition(Simulation& simulation, const std::string& name) {
@@ -84,16 +81,15 @@ Result<std::string> FindPackage(const state::StateReader& state, const msp::Chan
                                 const std::string& organization, const chaincode::PackageList& packages,
                                 const std::string& name, const chaincode::Definition& definition) {
   const chaincode::ReadKey hashes = HashedKeys(state, organization);
-  const auto mismatches = chaincode::FindMismatches(hashes, name, definition.sequence, definition.parameters);
-  if (!mismatches) return std::unexpected(mismatches.error());
-  if (!mismatches->empty()) {
+  GRAPEVINE_ASSIGN(const auto& mismatches,
+                   chaincode::FindMismatches(hashes, name, definition.sequence, definition.parameters));
+  if (!mismatches.empty()) {
     return Fail(ErrorCode::kNotFound,
                 "chaincode definition for '{}' at sequence {} on channel '{}' has not yet been approved by this org",
                 name, definition.sequence, config.channel_id());
   }
-  const auto package_hash = chaincode::ReadPackageHash(hashes, name, definition.sequence);
-  if (!package_hash) return std::unexpected(package_hash.error());
-  auto package_id = packages.Find(*package_hash, name, definition.parameters.endorsement.version());
+  GRAPEVINE_ASSIGN(const auto& package_hash, chaincode::ReadPackageHash(hashes, name, definition.sequence));
+  auto package_id = packages.Find(package_hash, name, definition.parameters.endorsement.version());
   if (package_id) return std::move(*package_id);
   return Fail(ErrorCode::kNotFound, "chaincode definition for '{}' exists, but chaincode is not installed", name);
 }
@@ -101,9 +97,8 @@ Result<std::string> FindPackage(const state::StateReader& state, const msp::Chan
 Result<std::string> FindApprovedPackage(const state::StateReader& state, const std::string& organization,
                                         const chaincode::PackageList& packages, const std::string& name,
                                         std::int64_t sequence) {
-  const auto hash = chaincode::ReadPackageHash(HashedKeys(state, organization), name, sequence);
-  if (!hash) return std::unexpected(hash.error());
-  const std::string* const id = *hash ? packages.FindByHash(**hash) : nullptr;
+  GRAPEVINE_ASSIGN(const auto& hash, chaincode::ReadPackageHash(HashedKeys(state, organization), name, sequence));
+  const std::string* const id = hash ? packages.FindByHash(*hash) : nullptr;
   return id == nullptr ? std::string() : *id;
 }
 
@@ -118,9 +113,8 @@ Result<std::map<std::string, chaincode::Definition>> ListDefinitions(const state
   if (!scanned) return std::unexpected(scanned.error());
   std::map<std::string, chaincode::Definition> definitions;
   for (const std::string& name : names) {
-    auto definition = chaincode::ReadDefinition(PublicKeys(state), name);
-    if (!definition) return std::unexpected(definition.error());
-    if (*definition) definitions.emplace(name, std::move(**definition));
+    GRAPEVINE_ASSIGN(auto&& definition, chaincode::ReadDefinition(PublicKeys(state), name));
+    if (definition) definitions.emplace(name, std::move(*definition));
   }
   return definitions;
 }
@@ -129,10 +123,9 @@ Result<std::map<std::string, InvocableChaincode>> ListInvocable(const state::Sta
                                                                 const msp::ChannelConfig& config,
                                                                 const std::string& organization,
                                                                 const chaincode::PackageList& packages) {
-  const auto definitions = ListDefinitions(state);
-  if (!definitions) return std::unexpected(definitions.error());
+  GRAPEVINE_ASSIGN(const auto& definitions, ListDefinitions(state));
   std::map<std::string, InvocableChaincode> invocable;
-  for (const auto& [name, definition] : *definitions) {
+  for (const auto& [name, definition] : definitions) {
     auto package_id = FindPackage(state, config, organization, packages, name, definition);
     if (!package_id && package_id.error().code != ErrorCode::kNotFound) return std::unexpected(package_id.error());
     if (package_id) invocable.emplace(name, Describe(std::move(*package_id), definition));

@@ -256,7 +256,7 @@ void Invocation::Start(std::optional<InvocableChaincode> invocable, std::string 
           return base::Wrap(found.error(), "[channel {}] failed to get chaincode container info for {}",
                             config->channel_id(), name);
         }
-        if (auto good = CheckInit(*simulation, name, *found, is_init); !good) return std::unexpected(good.error());
+        GRAPEVINE_TRY(CheckInit(*simulation, name, *found, is_init));
         return std::move(found->package_id);
       },
       [this](const Result<std::string>& package_id) {

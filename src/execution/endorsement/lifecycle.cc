@@ -126,21 +126,17 @@ Result<void> LifecycleCall::CheckInput(const std::string& name, const Definition
   const protos::CollectionConfigPackage& collections = definition.parameters.collections;
   auto good = CheckDefinition(name, definition.parameters.endorsement.version(), collections, config_.msp_manager());
   if (!good) return refuse(good.error());
-  const auto committed = chaincode::ReadDefinition(PublicKeys(), name);
-  if (!committed) return std::unexpected(committed.error());
-  if (*committed) {
-    good = CheckCollectionsStay(collections, (*committed)->parameters.collections);
+  GRAPEVINE_ASSIGN(const auto& committed, chaincode::ReadDefinition(PublicKeys(), name));
+  if (committed) {
+    good = CheckCollectionsStay(collections, committed->parameters.collections);
     return good ? good : refuse(good.error());
   }
   // It may be one of the old lifecycle.
-  const auto legacy = simulation_.Get(kLegacyNamespace, name);
-  if (!legacy) return std::unexpected(legacy.error());
-  if (!*legacy) return {};
-  const auto package = ValueOf(simulation_.Get(kLegacyNamespace, name + "~collection"));
-  if (!package) return std::unexpected(package.error());
-  const auto old = wire::Decode<protos::CollectionConfigPackage>(package->value_or(""));
-  if (!old) return std::unexpected(old.error());
-  good = CheckCollectionsStay(collections, *old);
+  GRAPEVINE_ASSIGN(const auto& legacy, simulation_.Get(kLegacyNamespace, name));
+  if (!legacy) return {};
+  GRAPEVINE_ASSIGN(const auto& package, ValueOf(simulation_.Get(kLegacyNamespace, name + "~collection")));
+  GRAPEVINE_ASSIGN(const auto& old, wire::Decode<protos::CollectionConfigPackage>(package.value_or("")));
+  good = CheckCollectionsStay(collections, old);
   return good ? good : refuse(good.error());
 }
 
@@ -149,12 +145,11 @@ Result<void> LifecycleCall::CheckInput(const std::string& name, const Definition
 Result<void> LifecycleCall::CheckIsNew(const std::string& name, const Definition& definition, std::int64_t current,
                                        const std::string& package_id) {
   if (definition.sequence == current) {
-    const auto committed = chaincode::ReadDefinition(PublicKeys(), name);
-    if (!committed) return std::unexpected(committed.error());
-    if (!*committed) {
+    GRAPEVINE_ASSIGN(const auto& committed, chaincode::ReadDefinition(PublicKeys(), name));
+    if (!committed) {
       return Fail(ErrorCode::kCorrupt, "missing metadata for currently committed sequence number ({})", current);
     }
-    if (const std::string difference = Compare((*committed)->parameters, definition.parameters); !difference.empty()) {
+    if (const std::string difference = Compare(committed->parameters, definition.parameters); !difference.empty()) {
       return Fail(
           ErrorCode::kInvalid,
           "attempted to redefine the current committed sequence ({}) for namespace {} with different parameters: "
@@ -181,61 +176,51 @@ Result<void> LifecycleCall::CheckIsNew(const std::string& name, const Definition
 
 Result<std::string> LifecycleCall::Approve(const ::lifecycle::ApproveChaincodeDefinitionForMyOrgArgs& arguments) {
   // They have the same fields, but for the source.
-  const auto terms = wire::Decode<::lifecycle::CheckCommitReadinessArgs>(arguments.SerializeAsString());
-  if (!terms) return std::unexpected(terms.error());
-  const auto definition = ProposedDefinition(*terms);
-  if (!definition) return std::unexpected(definition.error());
+  GRAPEVINE_ASSIGN(const auto& terms,
+                   wire::Decode<::lifecycle::CheckCommitReadinessArgs>(arguments.SerializeAsString()));
+  GRAPEVINE_ASSIGN(const auto& definition, ProposedDefinition(terms));
   const std::string& name = arguments.name();
-  if (auto good = CheckInput(name, *definition); !good) return std::unexpected(good.error());
-  const auto current = chaincode::ReadSequence(PublicKeys(), name);
-  if (!current) return std::unexpected(current.error());
-  const std::int64_t wanted = definition->sequence;
-  if (wanted == 0 && *current == 0) {
+  GRAPEVINE_TRY(CheckInput(name, definition));
+  GRAPEVINE_ASSIGN(const auto& current, chaincode::ReadSequence(PublicKeys(), name));
+  const std::int64_t wanted = definition.sequence;
+  if (wanted == 0 && current == 0) {
     return Fail(ErrorCode::kInvalid, "requested sequence is 0, but first definable sequence number is 1");
   }
-  if (wanted < *current) {
-    return Fail(ErrorCode::kInvalid, "currently defined sequence {} is larger than requested sequence {}", *current,
+  if (wanted < current) {
+    return Fail(ErrorCode::kInvalid, "currently defined sequence {} is larger than requested sequence {}", current,
                 wanted);
   }
-  if (wanted > *current + 1) {
+  if (wanted > current + 1) {
     return Fail(ErrorCode::kInvalid, "requested sequence {} is larger than the next available sequence number {}",
-                wanted, *current + 1);
+                wanted, current + 1);
   }
-  if (auto good = CheckPolicy(arguments.validation_parameter()); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(CheckPolicy(arguments.validation_parameter()));
   const std::string& package_id = arguments.source().local_package().package_id();
-  if (auto is_new = CheckIsNew(name, *definition, *current, package_id); !is_new) {
-    return std::unexpected(is_new.error());
-  }
+  GRAPEVINE_TRY(CheckIsNew(name, definition, current, package_id));
   const auto written = chaincode::WriteApproval(ApprovedKeys(organization_), ApprovedWriter(), name, wanted,
-                                                definition->parameters, package_id);
+                                                definition.parameters, package_id);
   return written ? Result<std::string>(std::string()) : std::unexpected(written.error());
 }
 
 // ---- Commits
 
 Result<std::string> LifecycleCall::CheckReadiness(const ::lifecycle::CheckCommitReadinessArgs& arguments) {
-  const auto definition = ProposedDefinition(arguments);
-  if (!definition) return std::unexpected(definition.error());
-  const auto mismatches = CheckNextDefinition(Readers(), arguments.name(), *definition);
-  if (!mismatches) return std::unexpected(mismatches.error());
-  if (auto good = CheckPolicy(arguments.validation_parameter()); !good) return std::unexpected(good.error());
-  return DescribeReadiness(*mismatches);
+  GRAPEVINE_ASSIGN(const auto& definition, ProposedDefinition(arguments));
+  GRAPEVINE_ASSIGN(const auto& mismatches, CheckNextDefinition(Readers(), arguments.name(), definition));
+  GRAPEVINE_TRY(CheckPolicy(arguments.validation_parameter()));
+  return DescribeReadiness(mismatches);
 }
 
 Result<std::string> LifecycleCall::Commit(const ::lifecycle::CheckCommitReadinessArgs& arguments) {
-  const auto definition = ProposedDefinition(arguments);
-  if (!definition) return std::unexpected(definition.error());
+  GRAPEVINE_ASSIGN(const auto& definition, ProposedDefinition(arguments));
   const std::string& name = arguments.name();
-  if (auto good = CheckInput(name, *definition); !good) return std::unexpected(good.error());
-  const auto mismatches = CheckNextDefinition(Readers(), name, *definition);
-  if (!mismatches) return std::unexpected(mismatches.error());
-  if (auto good = CheckPolicy(arguments.validation_parameter()); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(CheckInput(name, definition));
+  GRAPEVINE_ASSIGN(const auto& mismatches, CheckNextDefinition(Readers(), name, definition));
+  GRAPEVINE_TRY(CheckPolicy(arguments.validation_parameter()));
   // Validators ask whether enough organisations agree; written all the same, as others do.
-  if (auto written = chaincode::WriteDefinition(PublicKeys(), PublicWriter(), name, *definition); !written) {
-    return std::unexpected(written.error());
-  }
-  const auto own = mismatches->find(organization_);
-  if (own != mismatches->end() && own->second.empty()) return std::string();
+  GRAPEVINE_TRY(chaincode::WriteDefinition(PublicKeys(), PublicWriter(), name, definition));
+  const auto own = mismatches.find(organization_);
+  if (own != mismatches.end() && own->second.empty()) return std::string();
   return Fail(ErrorCode::kDenied, "chaincode definition not agreed to by this org ({})", organization_);
 }
 
@@ -267,7 +252,7 @@ Result<std::string> LifecycleCall::QueryApproved(const ::lifecycle::QueryApprove
 
 Result<std::string> LifecycleCall::QueryAllApproved(
     const ::lifecycle::QueryApprovedChaincodeDefinitionArgs& /*arguments*/) {
-  if (auto begun = simulation_.BeginPrivateQuery(); !begun) return std::unexpected(begun.error());
+  GRAPEVINE_TRY(simulation_.BeginPrivateQuery());
   const std::string start(chaincode::kDefinitionPrefix);
   std::vector<std::pair<std::string, std::int64_t>> approved;  // name, sequence
   const auto scanned = simulation_.state().ScanPrivate(
@@ -287,9 +272,8 @@ Result<std::string> LifecycleCall::QueryAllApproved(
 
 template <auto kMethod, typename Arguments>
 Result<std::string> Call(LifecycleCall& call, const std::string& function, const std::string& bytes) {
-  const auto arguments = ParseLifecycleArguments<Arguments>(function, bytes);
-  if (!arguments) return std::unexpected(arguments.error());
-  return (call.*kMethod)(*arguments);
+  GRAPEVINE_ASSIGN(const auto& arguments, ParseLifecycleArguments<Arguments>(function, bytes));
+  return (call.*kMethod)(arguments);
 }
 
 struct Function {

@@ -267,10 +267,9 @@ Problem CheckJoined(ByteView channel, const ProposalTerms& terms) {
 std::expected<Proposal, Refusal> Authenticate(const base::Bytes& signed_proposal, const Parts& parts,
                                               const ProposalTerms& terms) {
   msp::SignedData request = SignedDataOf(signed_proposal, parts);
-  auto creator = CheckCreator(terms, parts.channel, request);
-  if (!creator) return std::unexpected(std::move(creator.error()));
+  GRAPEVINE_ASSIGN(auto&& creator, CheckCreator(terms, parts.channel, request));
   Proposal proposal = Assemble(signed_proposal, parts, std::move(request), terms.needs_hash);
-  proposal.creator = std::move(*creator);
+  proposal.creator = std::move(creator);
   const bool may_propose = terms.known.may_propose && terms.known.serialized == proposal.request.identity.view();
   if (terms.config != nullptr && !may_propose) {
     proposal.access = CheckAccess(*terms.config, "peer/Propose", "Writers", std::span(&proposal.creator, 1));
@@ -305,7 +304,7 @@ ProposalTarget TargetOf(ByteView signed_proposal) {
 
 Result<Proposal> ParseProposal(const base::Bytes& signed_proposal) {
   Parts parts;
-  if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(DecodeAndCheckForm(signed_proposal, parts));
   return Assemble(signed_proposal, parts, SignedDataOf(signed_proposal, parts), /*needs_hash=*/true);
 }
 
@@ -319,9 +318,9 @@ ByteView TransactionIdOf(ByteView signed_proposal) { return ContentAt(signed_pro
 
 std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const ProposalTerms& terms) {
   Parts parts;
-  if (auto good = DecodeHeaders(signed_proposal, &terms, parts); !good) return std::unexpected(good.error());
-  if (auto good = DecodeInvocation(parts); !good) return std::unexpected(good.error());
-  if (auto good = CheckJoined(parts.channel, terms); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(DecodeHeaders(signed_proposal, &terms, parts));
+  GRAPEVINE_TRY(DecodeInvocation(parts));
+  GRAPEVINE_TRY(CheckJoined(parts.channel, terms));
   if (auto good = CheckHeaders(parts); !good) return Refuse("error validating proposal: " + good.error().message);
   return Authenticate(signed_proposal, parts, terms);
 }
@@ -337,9 +336,7 @@ Result<std::size_t> WeighProposal(ByteView signed_proposal) {
   // A decoded field takes up to 64 bytes, and AdmittedCall reckons with several copies of each byte.
   constexpr std::size_t kFieldWeight = 64 / AdmittedCall::kProposalCopies;
   if (signed_proposal.size() <= AdmittedCall::kSmallRequest) return signed_proposal.size();
-  if (auto fits = CheckBytesBesideData(signed_proposal, ContentAt(signed_proposal, {1, 2})); !fits) {
-    return std::unexpected(fits.error());
-  }
+  GRAPEVINE_TRY(CheckBytesBesideData(signed_proposal, ContentAt(signed_proposal, {1, 2})));
   std::size_t fields = 0;
   const auto count = [&](const google::protobuf::Message& type, std::initializer_list<std::uint32_t> path) {
     if (fields > kMaxProposalFields) return;
@@ -367,7 +364,7 @@ Result<ProposalForm> ReadForm(const base::Bytes& signed_proposal) {
   const auto decoded = std::make_shared<DecodedProposal>();
   decoded->bytes = signed_proposal;
   Parts& parts = decoded->parts;
-  if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
+  GRAPEVINE_TRY(DecodeAndCheckForm(signed_proposal, parts));
   const bool has_copies = parts.channel_message.is_whole_buffer() || parts.extension.is_whole_buffer() ||
                           parts.payload.is_whole_buffer() || parts.invocation.is_whole_buffer();
   return ProposalForm{.channel = std::string(parts.channel),

@@ -125,9 +125,8 @@ void ProposalRun::Check(const ProposalTarget& target) {
   const auto admitted = call_.lock();
   auto check = [bytes = signed_proposal_, decoded = admitted != nullptr ? admitted->proposal() : nullptr,
                 terms = std::move(terms)]() -> CheckedProposal {
-    auto proposal = CheckProposal(bytes, decoded.get(), terms);
-    if (!proposal) return std::unexpected(std::move(proposal.error()));
-    return std::make_shared<const Proposal>(std::move(*proposal));
+    GRAPEVINE_ASSIGN(auto&& proposal, CheckProposal(bytes, decoded.get(), terms));
+    return std::make_shared<const Proposal>(std::move(proposal));
   };
   // Only for clients that are known the state is opened before the signature is verified: one job does both.
   if (known_ != nullptr) return AwaitCollections(target.chaincode, std::move(check));
@@ -514,9 +513,7 @@ void ProposalRun::Finish() {
                          : msp::Signer()]() mutable -> Result<Endorsement> {
     SimulationResults results;
     if (simulation != nullptr) {
-      auto finished = simulation->Finish();
-      if (!finished) return std::unexpected(finished.error());
-      results = std::move(*finished);
+      GRAPEVINE_ASSIGN(results, simulation->Finish());
     }
     outcome.results = std::move(results.results);
     Endorsement endorsement{
@@ -526,9 +523,8 @@ void ProposalRun::Finish() {
     // A failed transaction needs no private data.
     if (outcome.response.status() >= kFirstFailure) return endorsement;
     if (simulation != nullptr) {
-      auto sets = DescribeSets(simulation->state(), std::move(results.private_sets), organization, implicit);
-      if (!sets) return std::unexpected(sets.error());
-      endorsement.private_sets = std::move(*sets);
+      GRAPEVINE_ASSIGN(endorsement.private_sets,
+                       DescribeSets(simulation->state(), std::move(results.private_sets), organization, implicit));
     }
     if (sign) endorsement.signature = sign(endorsement.answer.bytes_to_sign());
     return endorsement;

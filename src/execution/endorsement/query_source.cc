@@ -16,13 +16,9 @@ Result<QuerySource> OpenIndexRange(const follower::JudgedState& state, const Ric
                                    const query::IndexRange& range) {
   QuerySource source;
   if (!query.collection.empty()) {
-    auto cursor = state.OpenPrivate(query.chaincode, query.collection, range);
-    if (!cursor) return std::unexpected(cursor.error());
-    source.collection = std::move(*cursor);
+    GRAPEVINE_ASSIGN(source.collection, state.OpenPrivate(query.chaincode, query.collection, range));
   } else if (!range.columns.empty()) {
-    auto cursor = follower::IndexCursor::Open(state, query.chaincode, range);
-    if (!cursor) return std::unexpected(cursor.error());
-    source.index = std::move(*cursor);
+    GRAPEVINE_ASSIGN(source.index, follower::IndexCursor::Open(state, query.chaincode, range));
   }
   source.reads_fields = !range.columns.empty() && (source.index || source.collection);
   return source;
@@ -39,16 +35,14 @@ Result<QuerySource> OpenStandIn(const follower::JudgedState& state, const RichQu
     for (const query::Index& index : query.indexes) std::erase(*stored, index.columns);
   }
   const auto count = [&](const query::IndexRange& range, std::size_t max) -> Result<std::size_t> {
-    auto source = OpenIndexRange(state, query, range);
-    if (!source) return std::unexpected(source.error());
-    if (!source->reads_fields) return max;
-    return source->index ? source->index->Skip(max) : source->collection->Skip(max);
+    GRAPEVINE_ASSIGN(auto&& source, OpenIndexRange(state, query, range));
+    if (!source.reads_fields) return max;
+    return source.index ? source.index->Skip(max) : source.collection->Skip(max);
   };
-  auto plan = query::ChooseStandIn(find, *stored, max_rows, count);
-  if (!plan) return std::unexpected(plan.error());
-  if (!*plan) return QuerySource();
-  auto source = OpenIndexRange(state, query, (*plan)->range);
-  if (source) source->stand_in = std::move(*plan);
+  GRAPEVINE_ASSIGN(auto&& plan, query::ChooseStandIn(find, *stored, max_rows, count));
+  if (!plan) return QuerySource();
+  auto source = OpenIndexRange(state, query, plan->range);
+  if (source) source->stand_in = std::move(plan);
   return source;
 }
 

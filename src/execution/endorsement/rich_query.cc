@@ -181,22 +181,20 @@ class RichRows final : public RowSource {
   // The index has the order of the rows up to its first entry that is cut. All rows from there on are ranked.
   Result<void> ReadIndexPart() {
     while (has_room() && is_reading()) {
-      const auto entry = source_.index->Next();
-      if (!entry) return std::unexpected(entry.error());
-      is_scanned_ = !*entry || IsBehindAllRows((*entry)->is_cut);
+      GRAPEVINE_ASSIGN(const auto& entry, source_.index->Next());
+      is_scanned_ = !entry || IsBehindAllRows(entry->is_cut);
       if (is_scanned_) break;
-      const std::string& key = (*entry)->key;
-      if ((*entry)->is_cut && !find_.is_by_key()) is_ranked_ = true;
-      const auto stored = simulation_.state().Get(query_.chaincode, key);
-      if (!stored) return std::unexpected(stored.error());
-      if (!*stored) {
+      const std::string& key = entry->key;
+      if (entry->is_cut && !find_.is_by_key()) is_ranked_ = true;
+      GRAPEVINE_ASSIGN(const auto& stored, simulation_.state().Get(query_.chaincode, key));
+      if (!stored) {
         return Fail(ErrorCode::kCorrupt, "an index has the key '{}', and the state does not: run `node rebuild-dbs`",
                     key);
       }
       part_.Spend(kStepsOfLookUp);
-      Document document(key, (*stored)->value);
-      if (find_.needs_version()) document.AddVersion((*stored)->version, (*stored)->metadata);
-      if (auto taken = Take(key, (*stored)->value, (*stored)->version, document); !taken) return taken;
+      Document document(key, stored->value);
+      if (find_.needs_version()) document.AddVersion(stored->version, stored->metadata);
+      GRAPEVINE_TRY(Take(key, stored->value, stored->version, document));
     }
     return {};
   }
@@ -211,7 +209,7 @@ class RichRows final : public RowSource {
       if ((*row)->is_cut && !find_.is_by_key()) is_ranked_ = true;
       Document document((*row)->key, (*row)->value);
       if (find_.needs_version()) document.AddVersion({}, {});
-      if (auto taken = Take((*row)->key, (*row)->value, {}, document); !taken) return taken;
+      GRAPEVINE_TRY(Take((*row)->key, (*row)->value, {}, document));
     }
     return {};
   }
@@ -310,30 +308,27 @@ class RichRows final : public RowSource {
       Ranked& ranked = ranked_[ranked_taken_++];
       Place& place = ranked;
       if (IsSkipped(place)) continue;
-      auto row = query_.collection.empty() ? Read(place.id) : ReadPrivate(ranked);
-      if (!row) return std::unexpected(row.error());
-      const Document document(place.id, row->value);
-      part_.Spend(kStepsOfKey + row->value.size());
+      GRAPEVINE_ASSIGN(auto&& row, query_.collection.empty() ? Read(place.id) : ReadPrivate(ranked));
+      const Document document(place.id, row.value);
+      part_.Spend(kStepsOfKey + row.value.size());
       find_.SpendOnCopies(document, part_);
-      row->value = find_.Extract(document, row->value);
-      row->place = std::move(place);
-      rows_.push_back(std::move(*row));
+      row.value = find_.Extract(document, row.value);
+      row.place = std::move(place);
+      rows_.push_back(std::move(row));
     }
     return {};
   }
 
   Result<Row> Read(const std::string& key) const {
-    auto stored = simulation_.state().Get(query_.chaincode, key);
-    if (!stored) return std::unexpected(stored.error());
-    if (*stored) return Row{.place = {}, .version = (*stored)->version, .value = std::move((*stored)->value)};
+    GRAPEVINE_ASSIGN(auto&& stored, simulation_.state().Get(query_.chaincode, key));
+    if (stored) return Row{.place = {}, .version = stored->version, .value = std::move(stored->value)};
     return Fail(ErrorCode::kCorrupt, "the key '{}' was in the state, and is not any more", key);
   }
 
   Result<Row> ReadPrivate(const Ranked& row) const {
     const follower::JudgedState& state = simulation_.state();
-    auto held = state.ReadPrivate(query_.chaincode, query_.collection, row.id);
-    if (!held) return std::unexpected(held.error());
-    std::string value = *held ? std::move((*held)->value) : std::string();
+    GRAPEVINE_ASSIGN(auto&& held, state.ReadPrivate(query_.chaincode, query_.collection, row.id));
+    std::string value = held ? std::move(held->value) : std::string();
     // Only a scan passes over the values of invalid transactions when the newest value is missing.
     if (HashIfPrivate(value) != row.private_hash) {
       const auto scanned =
@@ -386,13 +381,12 @@ class RichRows final : public RowSource {
 }  // namespace
 
 Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const RichQuery& query, std::size_t max) {
-  auto find = query::Find::Parse(query.text, query.bookmark, query.indexes);
-  if (!find) return std::unexpected(find.error());
-  if (!find->is_by_key() && find->skip() > kMaxSkippedRows) {
-    return Fail(ErrorCode::kInvalid, "a query with \"sort\" cannot skip {} rows: use bookmarks", find->skip());
+  GRAPEVINE_ASSIGN(auto&& find, query::Find::Parse(query.text, query.bookmark, query.indexes));
+  if (!find.is_by_key() && find.skip() > kMaxSkippedRows) {
+    return Fail(ErrorCode::kInvalid, "a query with \"sort\" cannot skip {} rows: use bookmarks", find.skip());
   }
-  auto rows = std::make_unique<RichRows>(simulation, query, std::move(*find), max);
-  if (auto opened = rows->Open(); !opened) return std::unexpected(opened.error());
+  auto rows = std::make_unique<RichRows>(simulation, query, std::move(find), max);
+  GRAPEVINE_TRY(rows->Open());
   if (query.report != nullptr) rows->DescribePlan(*query.report);
   return rows;
 }

@@ -41,13 +41,13 @@ Result<std::optional<StoredValue>> Simulation::Get(ByteView name_space, ByteView
 }
 
 Result<void> Simulation::Put(ByteView name_space, ByteView key, ByteView value) {
-  if (auto begun = BeginWrite(name_space, {}, key); !begun) return begun;
+  GRAPEVINE_TRY(BeginWrite(name_space, {}, key));
   sets_.Write(name_space, key, value);
   return {};
 }
 
 Result<void> Simulation::PutMetadata(ByteView name_space, ByteView key, ByteView name, ByteView value) {
-  if (auto begun = BeginWrite(name_space, {}, key); !begun) return begun;
+  GRAPEVINE_TRY(BeginWrite(name_space, {}, key));
   sets_.WriteMetadata(name_space, key, name, value);
   new_policies_[{std::string(name_space), "", std::string(key)}] = name == kPolicyEntry ? value : ByteView();
   return {};
@@ -62,39 +62,38 @@ Result<std::optional<StoredValue>> Simulation::GetPrivateHash(ByteView name_spac
 }
 
 Result<std::optional<std::string>> Simulation::GetPrivate(ByteView name_space, ByteView collection, ByteView key) {
-  const auto hashed = state_->Get(state::HashedNamespace(name_space, collection), crypto::Sha256(key).view());
-  if (!hashed) return std::unexpected(hashed.error());
+  GRAPEVINE_ASSIGN(const auto& hashed,
+                   state_->Get(state::HashedNamespace(name_space, collection), crypto::Sha256(key).view()));
   std::optional<std::string> value;
-  if (*hashed) {
-    auto held = state_->ReadPrivate(name_space, collection, key);
-    if (!held) return std::unexpected(held.error());
-    if (!*held || (*held)->version != (*hashed)->version) {
+  if (hashed) {
+    GRAPEVINE_ASSIGN(auto&& held, state_->ReadPrivate(name_space, collection, key));
+    if (!held || held->version != hashed->version) {
       return Fail(ErrorCode::kUnavailable, "{}. Public hash version = {}, Private data version = {}",
-                  texts::kValueIsMissing, Describe((*hashed)->version),
-                  Describe(*held ? std::optional((*held)->version) : std::nullopt));
+                  texts::kValueIsMissing, Describe(hashed->version),
+                  Describe(held ? std::optional(held->version) : std::nullopt));
     }
-    value = std::move((*held)->value);
+    value = std::move(held->value);
   }
-  sets_.ReadHashed(name_space, collection, key, VersionOf(*hashed));
+  sets_.ReadHashed(name_space, collection, key, VersionOf(hashed));
   read_collections_.emplace(name_space, collection);
   return value;
 }
 
 Result<void> Simulation::PutPrivate(ByteView name_space, ByteView collection, ByteView key, ByteView value) {
-  if (auto begun = BeginWrite(name_space, collection, key); !begun) return begun;
+  GRAPEVINE_TRY(BeginWrite(name_space, collection, key));
   sets_.WritePrivate(name_space, collection, key, value, false);
   return {};
 }
 
 Result<void> Simulation::PurgePrivate(ByteView name_space, ByteView collection, ByteView key) {
-  if (auto begun = BeginWrite(name_space, collection, key); !begun) return begun;
+  GRAPEVINE_TRY(BeginWrite(name_space, collection, key));
   sets_.WritePrivate(name_space, collection, key, {}, true);
   return {};
 }
 
 Result<void> Simulation::PutPrivateMetadata(ByteView name_space, ByteView collection, ByteView key, ByteView name,
                                             ByteView value) {
-  if (auto begun = BeginWrite(name_space, collection, key); !begun) return begun;
+  GRAPEVINE_TRY(BeginWrite(name_space, collection, key));
   sets_.WritePrivateMetadata(name_space, collection, key, name, value);
   new_policies_[{std::string(name_space), std::string(collection), std::string(key)}] =
       name == kPolicyEntry ? value : ByteView();
@@ -145,10 +144,9 @@ Result<SimulationResults> Simulation::Finish() const {
     }
   }
   ReadWriteSetBuilder::Sets sets = sets_.Build();
-  auto interest = Interest(sets.namespaces);
-  if (!interest) return std::unexpected(interest.error());
+  GRAPEVINE_ASSIGN(auto&& interest, Interest(sets.namespaces));
   return SimulationResults{.results = std::move(sets.results),
-                           .interest = std::move(*interest),
+                           .interest = std::move(interest),
                            .private_sets = std::move(sets.private_sets)};
 }
 
@@ -157,10 +155,9 @@ Result<protos::ChaincodeInterest> Simulation::Interest(const std::vector<std::st
   for (const auto& [place, keys] : written_) {
     const auto& [name_space, collection] = place;
     const std::string stored_in = collection.empty() ? name_space : state::HashedNamespace(name_space, collection);
-    const auto may_have_policies = state_->MayHaveMetadata(stored_in);
-    if (!may_have_policies) return std::unexpected(may_have_policies.error());
-    if (!*may_have_policies) {
-      if (auto added = interest.AddWrite(name_space, collection, {}); !added) return std::unexpected(added.error());
+    GRAPEVINE_ASSIGN(const auto& may_have_policies, state_->MayHaveMetadata(stored_in));
+    if (!may_have_policies) {
+      GRAPEVINE_TRY(interest.AddWrite(name_space, collection, {}));
       continue;
     }
     for (const KeyLog::Entry& write : keys.Sorted()) {
@@ -168,7 +165,7 @@ Result<protos::ChaincodeInterest> Simulation::Interest(const std::vector<std::st
                                                 : state_->Get(stored_in, crypto::Sha256(write.key).view());
       if (!committed) return std::unexpected(committed.error());
       const auto policy = *committed ? FindPolicy((*committed)->metadata) : std::nullopt;
-      if (auto added = interest.AddWrite(name_space, collection, policy); !added) return std::unexpected(added.error());
+      GRAPEVINE_TRY(interest.AddWrite(name_space, collection, policy));
     }
   }
   for (const auto& [name_space, collection] : read_collections_) interest.AddRead(name_space, collection);

@@ -68,7 +68,7 @@ class PublicRange final : public RowSource {
 
   Result<std::optional<ByteView>> Next() override {
     if (rows_left() == 0) {
-      if (auto read = Read(); !read) return std::unexpected(read.error());
+      GRAPEVINE_TRY(Read());
     }
     if (rows_left() == 0) {
       if (record_ != nullptr) record_->Exhaust(end_);
@@ -80,7 +80,7 @@ class PublicRange final : public RowSource {
   }
 
   Result<bool> HasMore() override {
-    if (auto read = Read(); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(Read());
     return rows_left() > 0;
   }
 
@@ -88,7 +88,7 @@ class PublicRange final : public RowSource {
   bool HasInMemory(std::size_t rows) const override { return record_ == nullptr && (is_over_ || rows_left() >= rows); }
 
   Result<std::string> Bookmark() override {
-    if (auto read = Read(); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(Read());
     if (rows_left() > 0) return std::string(KeyOf(rows_[given_]));
     if (database_ != StateDatabase::kCouchDb) return std::string();
     // A Fabric peer says that there is no further row by the end of the range, escaped as it has sent it to CouchDB.
@@ -164,16 +164,14 @@ class PrivateRange final : public RowSource {
 
   Result<bool> Prepare() override {
     if (!std::exchange(is_opened_, true)) {
-      auto opened = state_.OpenPrivate(chaincode_, collection_, {.columns = {}, .first = next_, .end = end_});
-      if (!opened) return std::unexpected(opened.error());
-      index_ = std::move(*opened);
+      GRAPEVINE_ASSIGN(index_,
+                       state_.OpenPrivate(chaincode_, collection_, {.columns = {}, .first = next_, .end = end_}));
     }
     if (!rows_.empty()) return true;
     if (index_ == nullptr) return is_over_ || MayScan();
-    const auto row = index_->Next(part_);
-    if (!row) return std::unexpected(row.error());
-    if (*row) Add((*row)->key, (*row)->value);
-    if (*row || index_->is_over()) return true;
+    GRAPEVINE_ASSIGN(const auto& row, index_->Next(part_));
+    if (row) Add(row->key, row->value);
+    if (row || index_->is_over()) return true;
     part_ = query::Effort(kStepsOfRangePart);
     return false;
   }
@@ -224,11 +222,10 @@ class PrivateRange final : public RowSource {
 // lists a definition is written only by the first one, and that of `lscc` by each upgrade.
 Result<void> CheckHasWholeHistory(const follower::JudgedState& state, const std::string& name) {
   if (state.first_block() == 0) return {};
-  const auto legacy = state.Get(validation::kLegacyNamespace, name);
-  if (!legacy) return std::unexpected(legacy.error());
-  const auto listed = state.Get(validation::kLifecycleNamespace, std::string(chaincode::kDefinitionPrefix) + name);
-  if (!listed) return std::unexpected(listed.error());
-  if (!*legacy && *listed && (*listed)->version.block >= state.first_block()) return {};
+  GRAPEVINE_ASSIGN(const auto& legacy, state.Get(validation::kLegacyNamespace, name));
+  GRAPEVINE_ASSIGN(const auto& listed,
+                   state.Get(validation::kLifecycleNamespace, std::string(chaincode::kDefinitionPrefix) + name));
+  if (!legacy && listed && listed->version.block >= state.first_block()) return {};
   return base::WithCause(base::ErrorCause::kShortHistory,
                          Fail(ErrorCode::kNotFound,
                               "this peer has joined from a snapshot, and lacks the history before block {}: ask a peer "
@@ -250,19 +247,16 @@ class History final : public RowSource {
     if (rows_.empty() && read_ == listed_ && listed_ < max_) {
       // Each list begins at the newest version, so doubling it keeps the work in proportion to the rows.
       listed_ = std::min(max_, std::max(kRowsReadAtOnce, 2 * listed_));
-      auto versions = state_.VersionsOf(chaincode_, key_, listed_);
-      if (!versions) return std::unexpected(versions.error());
-      versions_ = std::move(*versions);
+      GRAPEVINE_ASSIGN(versions_, state_.VersionsOf(chaincode_, key_, listed_));
     }
     if (rows_.empty()) {
       const auto some = std::span(versions_).subspan(read_).first(std::min(versions_.size() - read_, kRowsReadAtOnce));
-      const auto changes = state_.ReadChanges(chaincode_, key_, some, kBytesReadAtOnce);
-      if (!changes) return std::unexpected(changes.error());
-      for (const validation::KeyChange& change : *changes) rows_.push_back(Describe(change));
-      read_ += changes->size();
+      GRAPEVINE_ASSIGN(const auto& changes, state_.ReadChanges(chaincode_, key_, some, kBytesReadAtOnce));
+      for (const validation::KeyChange& change : changes) rows_.push_back(Describe(change));
+      read_ += changes.size();
     }
     if (rows_.empty() && !accepts_short_) {
-      if (auto whole = CheckHasWholeHistory(state_, chaincode_); !whole) return std::unexpected(whole.error());
+      GRAPEVINE_TRY(CheckHasWholeHistory(state_, chaincode_));
     }
     if (rows_.empty()) return std::nullopt;
     given_ = std::move(rows_.front());
@@ -395,16 +389,15 @@ Result<bool> StateQueries::Fill(Query& query) const {
     if (query.bytes >= pause_at) return false;
     const auto is_prepared = query.rows->Prepare();
     if (!is_prepared || !*is_prepared) return is_prepared;
-    const auto row = query.rows->Next();
-    if (!row) return std::unexpected(row.error());
-    if (!*row) return true;
+    GRAPEVINE_ASSIGN(const auto& row, query.rows->Next());
+    if (!row) return true;
     ++query.taken;
     if (!query.is_page && query.count == kRowsOfAnswer) {
-      query.ahead.emplace(**row);
-    } else if (query.bytes + (*row)->size() > max_answer_bytes_) {
+      query.ahead.emplace(*row);
+    } else if (query.bytes + row->size() > max_answer_bytes_) {
       return AnswerTooLarge(max_answer_bytes_);
     } else {
-      query.Add(**row);
+      query.Add(*row);
     }
   }
   return query.ahead || query.has_own_limit ? true : CheckLimit(query);
@@ -413,9 +406,8 @@ Result<bool> StateQueries::Fill(Query& query) const {
 Result<bool> StateQueries::CheckLimit(Query& query) const {
   const auto is_prepared = query.rows->Prepare();
   if (!is_prepared || !*is_prepared) return is_prepared;
-  const auto has_more = query.rows->HasMore();
-  if (!has_more) return has_more;
-  if (!*has_more) return true;
+  GRAPEVINE_ASSIGN(const auto& has_more, query.rows->HasMore());
+  if (!has_more) return true;
   return base::WithCause(base::ErrorCause::kQueryLimit,
                          Fail(ErrorCode::kExhausted,
                               "the query has more than the {} rows of ledger.state.totalQueryLimit: read fewer rows at "
@@ -426,11 +418,10 @@ Result<bool> StateQueries::CheckLimit(Query& query) const {
 Result<QueryAnswer> StateQueries::LastAnswer(const std::string& id, Query query) {
   query.answer.Bytes(3, id);
   if (query.is_page) {
-    auto bookmark = query.rows->Bookmark();
-    if (!bookmark) return std::unexpected(bookmark.error());
+    GRAPEVINE_ASSIGN(auto&& bookmark, query.rows->Bookmark());
     protos::QueryResponseMetadata metadata;
     metadata.set_fetched_records_count(static_cast<std::int32_t>(query.taken));
-    metadata.set_bookmark(std::move(*bookmark));
+    metadata.set_bookmark(std::move(bookmark));
     query.answer.Bytes(4, metadata.SerializeAsString());
   }
   return query.answer.Take();

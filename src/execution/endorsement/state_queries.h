@@ -32,9 +32,8 @@ class RowSource {
   virtual base::Result<std::optional<base::ByteView>> Next() = 0;
   // Returns whether there is another row, without recording it. Prepare must be called first, and Next not afterwards.
   virtual base::Result<bool> HasMore() {
-    const auto row = Next();
-    if (!row) return std::unexpected(row.error());
-    return row->has_value();
+    GRAPEVINE_ASSIGN(const auto& row, Next());
+    return row.has_value();
   }
   // Returns whether Next can be called so often without the disk, and at no cost beyond copying the rows.
   virtual bool HasInMemory(std::size_t /*rows*/) const { return false; }

@@ -69,12 +69,11 @@ ByteView QueriedCollection(const Request& request) {
 Result<QueryAnswer> StateRequests::Answer(const Request& request, const std::shared_ptr<QueryReport>& report) {
   // Decodes the payload as what the method takes.
   const auto call = [&]<typename R, typename T>(Result<R> (StateRequests::*method)(const T&)) -> Result<QueryAnswer> {
-    const auto parsed = Parse<T>(request.payload);
-    if (!parsed) return std::unexpected(parsed.error());
+    GRAPEVINE_ASSIGN(const auto& parsed, Parse<T>(request.payload));
     if constexpr (std::is_void_v<R>) {
-      return Done((this->*method)(*parsed));
+      return Done((this->*method)(parsed));
     } else {
-      return (this->*method)(*parsed);
+      return (this->*method)(parsed);
     }
   };
   switch (request.type) {
@@ -111,10 +110,9 @@ Result<QueryAnswer> StateRequests::Answer(const Request& request, const std::sha
       return call(&StateRequests::GetHistory);
     case Message::QUERY_STATE_NEXT:
     case Message::QUERY_STATE_CLOSE: {
-      const auto query = Parse<protos::QueryState>(request.payload);
-      if (!query) return std::unexpected(query.error());
-      if (request.type == Message::QUERY_STATE_CLOSE) return queries_.Close(query->id());
-      return queries_.Next(query->id());
+      GRAPEVINE_ASSIGN(const auto& query, Parse<protos::QueryState>(request.payload));
+      if (request.type == Message::QUERY_STATE_CLOSE) return queries_.Close(query.id());
+      return queries_.Next(query.id());
     }
     default:
       return Fail(ErrorCode::kInternal, "it is no request about the state");
@@ -149,13 +147,13 @@ bool StateRequests::IsQuick(const Request& request) const {
 // ---- Who may
 
 Result<void> StateRequests::BeginRead(const std::string& collection) {
-  if (auto allowed = RefuseInInit(caller_.is_init); !allowed) return allowed;
+  GRAPEVINE_TRY(RefuseInInit(caller_.is_init));
   return collections_.CheckRead(collection, caller_.signers);
 }
 
 Result<void> StateRequests::BeginWrite(const std::string& collection) {
-  if (auto allowed = RefuseInInit(caller_.is_init); !allowed) return allowed;
-  if (auto allowed = collections_.CheckWrite(collection, caller_.signers); !allowed) return allowed;
+  GRAPEVINE_TRY(RefuseInInit(caller_.is_init));
+  GRAPEVINE_TRY(collections_.CheckWrite(collection, caller_.signers));
   return collections_.CheckExists(collection);
 }
 
@@ -169,17 +167,16 @@ Result<void> StateRequests::CheckMetadata() const {
 
 Result<std::string> StateRequests::Get(ByteView collection, ByteView key) {
   if (!collection.empty()) return GetPrivate(std::string(collection), key);
-  if (auto fits = CheckFits(key); !fits) return std::unexpected(fits.error());
-  auto value = simulation_->Get(caller_.chaincode, key);
-  if (!value) return std::unexpected(value.error());
-  if (!has_couchdb()) return ContentOf(std::move(*value));
-  return forms_.Read(simulation_->state(), {}, key, std::move(*value));
+  GRAPEVINE_TRY(CheckFits(key));
+  GRAPEVINE_ASSIGN(auto&& value, simulation_->Get(caller_.chaincode, key));
+  if (!has_couchdb()) return ContentOf(std::move(value));
+  return forms_.Read(simulation_->state(), {}, key, std::move(value));
 }
 
 Result<std::string> StateRequests::GetPrivate(const std::string& collection, ByteView key) {
-  if (auto begun = BeginRead(collection); !begun) return std::unexpected(begun.error());
-  if (auto exists = collections_.CheckExists(collection); !exists) return std::unexpected(exists.error());
-  if (auto fits = CheckFits(key); !fits) return std::unexpected(fits.error());
+  GRAPEVINE_TRY(BeginRead(collection));
+  GRAPEVINE_TRY(collections_.CheckExists(collection));
+  GRAPEVINE_TRY(CheckFits(key));
   auto value = simulation_->GetPrivate(caller_.chaincode, collection, key);
   if (!value && value.error().code == ErrorCode::kUnavailable) {
     const auto hashed = simulation_->state().KeyOf(caller_.chaincode, collection, crypto::Sha256(key).view());
@@ -200,35 +197,33 @@ Result<std::string> StateRequests::GetMultiple(const protos::GetStateMultiple& r
   protos::GetStateMultipleResult result;
   std::size_t bytes = 0;
   for (const std::string& key : request.keys()) {
-    auto value = Get(request.collection(), key);
-    if (!value) return value;
-    bytes += value->size();
+    GRAPEVINE_ASSIGN(auto&& value, Get(request.collection(), key));
+    bytes += value.size();
     if (bytes > max_answer_bytes_) return AnswerTooLarge(max_answer_bytes_);
-    result.add_values(std::move(*value));
+    result.add_values(std::move(value));
   }
   return result.SerializeAsString();
 }
 
 Result<std::string> StateRequests::GetHash(const protos::GetState& request) {
-  if (auto allowed = RefuseInInit(caller_.is_init); !allowed) return std::unexpected(allowed.error());
-  if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
-  auto hash = simulation_->GetPrivateHash(caller_.chaincode, request.collection(), request.key());
-  if (!hash) return std::unexpected(hash.error());
-  return ContentOf(std::move(*hash));
+  GRAPEVINE_TRY(RefuseInInit(caller_.is_init));
+  GRAPEVINE_TRY(collections_.CheckExists(request.collection()));
+  GRAPEVINE_ASSIGN(auto&& hash, simulation_->GetPrivateHash(caller_.chaincode, request.collection(), request.key()));
+  return ContentOf(std::move(hash));
 }
 
 Result<std::string> StateRequests::GetMetadata(const protos::GetStateMetadata& request) {
-  if (auto allowed = CheckMetadata(); !allowed) return std::unexpected(allowed.error());
+  GRAPEVINE_TRY(CheckMetadata());
   Result<std::optional<state::StoredValue>> value;
   if (request.collection().empty()) {
-    if (auto fits = CheckFits(request.key()); !fits) return std::unexpected(fits.error());
+    GRAPEVINE_TRY(CheckFits(request.key()));
     value = simulation_->Get(caller_.chaincode, request.key());
     if (value && has_couchdb()) {  // a Fabric peer reads the value, too, and keeps it in its cache
-      if (auto read = forms_.Read(simulation_->state(), {}, request.key(), *value); !read) return read;
+      GRAPEVINE_TRY(forms_.Read(simulation_->state(), {}, request.key(), *value));
     }
   } else {
-    if (auto begun = BeginRead(request.collection()); !begun) return std::unexpected(begun.error());
-    if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
+    GRAPEVINE_TRY(BeginRead(request.collection()));
+    GRAPEVINE_TRY(collections_.CheckExists(request.collection()));
     value = simulation_->GetPrivateHash(caller_.chaincode, request.collection(), request.key());
   }
   if (!value) return std::unexpected(value.error());
@@ -253,21 +248,20 @@ Result<void> StateRequests::BeginPrivateQuery(const std::string& collection) {
 }
 
 Result<QueryAnswer> StateRequests::GetRange(const protos::GetStateByRange& request) {
-  const auto page = Parse<protos::QueryMetadata>(request.metadata());
-  if (!page) return std::unexpected(page.error());
+  GRAPEVINE_ASSIGN(const auto& page, Parse<protos::QueryMetadata>(request.metadata()));
   if (!request.collection().empty()) {
-    if (auto begun = BeginPrivateQuery(request.collection()); !begun) return std::unexpected(begun.error());
+    GRAPEVINE_TRY(BeginPrivateQuery(request.collection()));
     return queries_.Open(PrivateRangeOf(simulation_->state(), database_, caller_.chaincode, request.collection(),
                                         request.start_key(), request.end_key(), queries_.RowsNeeded()));
   }
-  if (page->page_size() == 0 && page->bookmark().empty()) {
+  if (page.page_size() == 0 && page.bookmark().empty()) {
     return queries_.Open(RangeOf(*simulation_, database_, caller_.chaincode, request.start_key(), request.end_key()));
   }
-  if (auto begun = simulation_->BeginPage(); !begun) return std::unexpected(begun.error());
-  const std::string& start = page->bookmark().empty() ? request.start_key() : page->bookmark();
+  GRAPEVINE_TRY(simulation_->BeginPage());
+  const std::string& start = page.bookmark().empty() ? request.start_key() : page.bookmark();
   return queries_.OpenPage(
-      RangeOf(*simulation_, database_, caller_.chaincode, start, request.end_key(), page->page_size()),
-      page->page_size());
+      RangeOf(*simulation_, database_, caller_.chaincode, start, request.end_key(), page.page_size()),
+      page.page_size());
 }
 
 std::span<const query::Index> StateRequests::IndexesOf(const std::string& collection) const {
@@ -279,14 +273,13 @@ std::span<const query::Index> StateRequests::IndexesOf(const std::string& collec
 // Queries that the database does not have count all the same.
 Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& request,
                                                   const std::shared_ptr<QueryReport>& report) {
-  const auto page = Parse<protos::QueryMetadata>(request.metadata());
-  if (!page) return std::unexpected(page.error());
+  GRAPEVINE_ASSIGN(const auto& page, Parse<protos::QueryMetadata>(request.metadata()));
   const bool is_private = !request.collection().empty();
-  const bool is_paged = !is_private && (page->page_size() != 0 || !page->bookmark().empty());
+  const bool is_paged = !is_private && (page.page_size() != 0 || !page.bookmark().empty());
   if (is_private) {
-    if (auto begun = BeginPrivateQuery(request.collection()); !begun) return std::unexpected(begun.error());
+    GRAPEVINE_TRY(BeginPrivateQuery(request.collection()));
   } else if (is_paged) {
-    if (auto begun = simulation_->BeginPage(); !begun) return std::unexpected(begun.error());
+    GRAPEVINE_TRY(simulation_->BeginPage());
   }
   if (!has_couchdb()) {
     return Fail(ErrorCode::kDenied, "ExecuteQuery{} not supported for leveldb", is_paged ? "WithMetadata" : "");
@@ -296,16 +289,16 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
                           {.chaincode = caller_.chaincode,
                            .collection = request.collection(),
                            .text = request.query(),
-                           .bookmark = is_paged ? page->bookmark() : std::string(),
+                           .bookmark = is_paged ? page.bookmark() : std::string(),
                            .indexes = IndexesOf(request.collection()),
                            .report = report},
-                          queries_.RowsNeeded(is_paged ? page->page_size() : 0));
+                          queries_.RowsNeeded(is_paged ? page.page_size() : 0));
   if (!rows) return std::unexpected(rows.error());
-  return is_paged ? queries_.OpenPage(std::move(*rows), page->page_size()) : queries_.Open(std::move(*rows));
+  return is_paged ? queries_.OpenPage(std::move(*rows), page.page_size()) : queries_.Open(std::move(*rows));
 }
 
 Result<QueryAnswer> StateRequests::GetHistory(const protos::GetHistoryForKey& request) {
-  if (auto enabled = CheckHistoryEnabled(answers_history_); !enabled) return std::unexpected(enabled.error());
+  GRAPEVINE_TRY(CheckHistoryEnabled(answers_history_));
   return queries_.Open(HistoryOf(simulation_->state(), caller_.chaincode, request.key(), queries_.RowsNeeded(),
                                  accepts_short_histories_));
 }
@@ -318,9 +311,9 @@ Result<void> StateRequests::CheckFits(ByteView key, ByteView value) const {
 }
 
 Result<void> StateRequests::Put(ByteView collection, ByteView key, ByteView value) {
-  if (auto fits = CheckFits(key, value); !fits) return fits;
+  GRAPEVINE_TRY(CheckFits(key, value));
   if (collection.empty()) return simulation_->Put(caller_.chaincode, key, value);
-  if (auto begun = BeginWrite(std::string(collection)); !begun) return begun;
+  GRAPEVINE_TRY(BeginWrite(std::string(collection)));
   if (value.empty()) forms_.NoteDeletion(collection, key);
   return simulation_->PutPrivate(caller_.chaincode, collection, key, value);
 }
@@ -331,28 +324,28 @@ Result<void> StateRequests::Purge(const protos::DelState& request) {
                 "purge private data is not enabled, channel application capability of V2_5 or later is required");
   }
   if (request.collection().empty()) return Fail(ErrorCode::kInvalid, "only applicable for private data");
-  if (auto fits = CheckFits(request.key()); !fits) return fits;
-  if (auto begun = BeginWrite(request.collection()); !begun) return begun;
+  GRAPEVINE_TRY(CheckFits(request.key()));
+  GRAPEVINE_TRY(BeginWrite(request.collection()));
   forms_.NoteDeletion(request.collection(), request.key());
   return simulation_->PurgePrivate(caller_.chaincode, request.collection(), request.key());
 }
 
 Result<void> StateRequests::PutMetadata(const protos::PutStateMetadata& request) {
-  if (auto allowed = CheckMetadata(); !allowed) return allowed;
+  GRAPEVINE_TRY(CheckMetadata());
   if (!request.has_metadata()) return Fail(ErrorCode::kInvalid, "panic during execution");  // Fabric's text
-  if (auto fits = CheckFits(request.key()); !fits) return fits;
+  GRAPEVINE_TRY(CheckFits(request.key()));
   const std::string& name = request.metadata().metakey();
   const std::string& value = request.metadata().value();
   forms_.NotePolicy(simulation_->state(), request.collection(), request.key());
   if (request.collection().empty()) return simulation_->PutMetadata(caller_.chaincode, request.key(), name, value);
-  if (auto begun = BeginWrite(request.collection()); !begun) return begun;
+  GRAPEVINE_TRY(BeginWrite(request.collection()));
   return simulation_->PutPrivateMetadata(caller_.chaincode, request.collection(), request.key(), name, value);
 }
 
 // Up to the first error; what came before it stays.
 Result<std::string> StateRequests::WriteBatch(const protos::WriteBatchState& batch) {
   for (const protos::WriteBatchState::Record& record : batch.rec()) {
-    if (auto written = WriteOne(record); !written) return std::unexpected(written.error());
+    GRAPEVINE_TRY(WriteOne(record));
   }
   return std::string();
 }

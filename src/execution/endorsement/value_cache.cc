@@ -63,31 +63,28 @@ Result<std::string> CachedForms::Read(const follower::JudgedState& state, ByteVi
 // The public key has not been read since it got its version. Its history tells what has happened meanwhile.
 Result<bool> CachedForms::IsAsWritten(const follower::JudgedState& state, ByteView key,
                                       const state::StoredValue& stored, const std::optional<CachedKey>& cached) {
-  if (auto looked = LookForPolicy(state); !looked) return std::unexpected(looked.error());
+  GRAPEVINE_TRY(LookForPolicy(state));
   if (!cached && !policies_.since) return false;
-  const auto writes = state.VersionsOf(chaincode_, key, kMaxWritesLookedAt);
-  if (!writes) return std::unexpected(writes.error());
+  GRAPEVINE_ASSIGN(const auto& writes, state.VersionsOf(chaincode_, key, kMaxWritesLookedAt));
   const auto is_known = [&](const Version& write) { return cached && write <= cached->version; };
-  if (writes->empty() || is_known(writes->front())) return cached && cached->is_as_written;  // only its policy is new
-  std::vector<Version> earlier = EarlierOutcomes(*writes);
-  const bool was_read_for_policy = (!stored.metadata.empty() && writes->front() == stored.version) ||
-                                   (policies_.since && writes->front().block > *policies_.since);
+  if (writes.empty() || is_known(writes.front())) return cached && cached->is_as_written;  // only its policy is new
+  std::vector<Version> earlier = EarlierOutcomes(writes);
+  const bool was_read_for_policy = (!stored.metadata.empty() && writes.front() == stored.version) ||
+                                   (policies_.since && writes.front().block > *policies_.since);
   if (was_read_for_policy && !earlier.empty()) {
     earlier.resize(1);  // it is enough that the key existed then
   } else if (!cached) {
     return false;
   }
   std::erase_if(earlier, is_known);
-  const auto changes = state.ReadChanges(chaincode_, key, earlier);
-  if (!changes) return std::unexpected(changes.error());
-  return std::ranges::all_of(*changes, [](const validation::KeyChange& change) { return change.value.has_value(); });
+  GRAPEVINE_ASSIGN(const auto& changes, state.ReadChanges(chaincode_, key, earlier));
+  return std::ranges::all_of(changes, [](const validation::KeyChange& change) { return change.value.has_value(); });
 }
 
 Result<void> CachedForms::LookForPolicy(const follower::JudgedState& state) {
   if (policies_.key.empty() || (policies_.since && *policies_.since <= policies_.height)) return {};
-  const auto stored = state.Get(policies_.name_space, policies_.key);
-  if (!stored) return std::unexpected(stored.error());
-  if (*stored && !(*stored)->metadata.empty()) policies_.since = policies_.height;
+  GRAPEVINE_ASSIGN(const auto& stored, state.Get(policies_.name_space, policies_.key));
+  if (stored && !stored->metadata.empty()) policies_.since = policies_.height;
   return {};
 }
 

@@ -51,7 +51,7 @@ class Flattener {
   explicit Flattener(std::size_t document_bytes) : steps_left_(document_bytes + kMaxAliasSteps) {}
 
   Result<void> Add(const std::string& key, const YAML::Node& node, int depth) {
-    if (auto counted = CountSteps(key, node); !counted) return counted;
+    GRAPEVINE_TRY(CountSteps(key, node));
     if (depth > kMaxDepth) return Fail(ErrorCode::kInvalid, "line {}: nested too deeply", LineOf(node));
     switch (node.Type()) {
       case YAML::NodeType::Scalar:
@@ -82,7 +82,7 @@ class Flattener {
     for (const auto& entry : node) {
       if (!entry.first.IsScalar()) return Fail(ErrorCode::kInvalid, "line {}: a key must be text", LineOf(entry.first));
       const std::string& name = entry.first.Scalar();
-      if (auto added = Add(key.empty() ? name : key + "." + name, entry.second, depth + 1); !added) return added;
+      GRAPEVINE_TRY(Add(key.empty() ? name : key + "." + name, entry.second, depth + 1));
     }
     return {};
   }
@@ -93,7 +93,7 @@ class Flattener {
     std::size_t place = 0;
     for (const YAML::Node& element : node) {
       if (element.IsScalar()) {
-        if (auto counted = CountSteps({}, element); !counted) return counted;
+        GRAPEVINE_TRY(CountSteps({}, element));
         joined += (joined.empty() ? "" : ",") + Escape(std::string(Trim(element.Scalar())));
       } else if (auto added = Add(fmt::format("{}.{}", key, place), element, depth + 1); !added) {
         return added;

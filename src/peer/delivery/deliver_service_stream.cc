@@ -85,25 +85,23 @@ void DeliverStream::OnMessage(base::Bytes message) {
 }
 
 SeekResult<void> DeliverStream::Accept(const base::Bytes& message) {
-  auto envelope = ParseSeekEnvelope(message);
-  if (!envelope) return std::unexpected(envelope.error());
+  GRAPEVINE_ASSIGN(auto&& envelope, ParseSeekEnvelope(message));
   const base::WallTime now = context_.environment.executor.WallNow();
-  if (auto fresh = CheckTimestamp(*envelope, now, context_.config.time_window); !fresh) return fresh;
-  if (auto bound = CheckCertificateHash(*envelope); !bound) return bound;
-  DeliverSource* const source = method_.find_source(envelope->channel);
+  GRAPEVINE_TRY(CheckTimestamp(envelope, now, context_.config.time_window));
+  GRAPEVINE_TRY(CheckCertificateHash(envelope));
+  DeliverSource* const source = method_.find_source(envelope.channel);
   if (source == nullptr) {
     return std::unexpected(SeekRefusal{DeliverStatus::kNotFound, "unknown_channel"});
   }
-  const auto seek = ParseSeekInfo(envelope->seek_info);
-  if (!seek) return std::unexpected(seek.error());
-  if (IsCutOff(*source, *seek)) return std::unexpected(kCutOff);
+  GRAPEVINE_ASSIGN(const auto& seek, ParseSeekInfo(envelope.seek_info));
+  if (IsCutOff(*source, seek)) return std::unexpected(kCutOff);
 
   base::Metrics& metrics = context_.environment.metrics;
-  const base::Labels labels = ChannelLabels(envelope->channel);
+  const base::Labels labels = ChannelLabels(envelope.channel);
   Count(metrics, "deliver_requests_received", "Requests to the Deliver service for a known channel.", labels).Add();
   request_.emplace(
-      Request{.envelope = std::move(*envelope),
-              .seek = *seek,
+      Request{.envelope = std::move(envelope),
+              .seek = seek,
               .source = *source,
               .blocks_sent = Count(metrics, "deliver_blocks_sent", "Blocks that the Deliver service sent.", labels)});
   ++context_.requests[source];

@@ -64,15 +64,14 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
                      .log = {options_.log != nullptr ? options_.log : &standard_error_, "gossip"}} {}
 
   base::Result<void> Start(base::IoLoop& loop) {
-    const auto block = runtime::ReadFile(options_.config_block_file, "the configuration block");
-    if (!block) return std::unexpected(block.error());
-    if (auto loaded = LoadIdentity(); !loaded) return loaded;
-    if (auto listening = Listen(loop); !listening) return listening;
+    GRAPEVINE_ASSIGN(const auto& block, runtime::ReadFile(options_.config_block_file, "the configuration block"));
+    GRAPEVINE_TRY(LoadIdentity());
+    GRAPEVINE_TRY(Listen(loop));
     StartGossip();
-    if (auto applied = Configure(base::Bytes(*block)); !applied) {
+    if (auto applied = Configure(base::Bytes(block)); !applied) {
       return base::Wrap(applied.error(), "'{}'", options_.config_block_file);
     }
-    if (auto checked = CheckMspId(); !checked) return checked;
+    GRAPEVINE_TRY(CheckMspId());
     gossip_->UpdateLedgerHeight(channel_, kAdvertisedHeight);
     Subscribe();
     ReportMembers();
@@ -84,7 +83,7 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
     const auto verified = Verify(block);
     if (FollowsMissedConfig(verified)) WantUpTo(block.view()->header.number);
     if (!verified) return verified;
-    if (auto pushed = gossip_->GossipBlock(channel_, block.view()->header.number, block); !pushed) return pushed;
+    GRAPEVINE_TRY(gossip_->GossipBlock(channel_, block.view()->header.number, block));
     Follow(block);
     return {};
   }
@@ -106,9 +105,8 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
 
   base::Result<void> LoadIdentity() {
     const std::string folder = options_.peer_folder + "/msp";
-    const auto files = runtime::ReadMspFolder(folder);
-    if (!files) return std::unexpected(files.error());
-    auto local = msp::LoadLocalMsp(*files, options_.msp_id, msp::MspVersion::kV3_0, environment_.executor.WallNow());
+    GRAPEVINE_ASSIGN(const auto& files, runtime::ReadMspFolder(folder));
+    auto local = msp::LoadLocalMsp(files, options_.msp_id, msp::MspVersion::kV3_0, environment_.executor.WallNow());
     if (!local) return base::Wrap(local.error(), "'{}'", folder);
     crypto_ = std::make_unique<msp::MspMessageCrypto>(environment_, std::move(*local));
     return {};
@@ -117,12 +115,11 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   // The MSP folder does not name its organisation, so only the channel can show that the id is another one's. A
   // certificate that no organisation accepts gets only a warning, because the configuration may be older than its CA.
   base::Result<void> CheckMspId() const {
-    const auto own = msp::ParseSerializedIdentity(crypto_->own_identity().view());
-    if (!own) return std::unexpected(own.error());
+    GRAPEVINE_ASSIGN(const auto& own, msp::ParseSerializedIdentity(crypto_->own_identity().view()));
     const auto validate_as = [&](const std::string& msp_id) -> base::Result<void> {
-      const auto identity = config_->msp_manager().Deserialize(msp::SerializeIdentity(msp_id, own->id_bytes));
-      if (!identity) return std::unexpected(identity.error());
-      return (*identity)->validation();
+      GRAPEVINE_ASSIGN(const auto& identity,
+                       config_->msp_manager().Deserialize(msp::SerializeIdentity(msp_id, own.id_bytes)));
+      return identity->validation();
     };
     const auto valid = validate_as(options_.msp_id);
     if (valid) return {};
@@ -140,11 +137,9 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   // Connections use mutual TLS, and trust the authorities of the current configuration.
   base::Result<void> Listen(base::IoLoop& loop) {
     const std::string folder = options_.peer_folder + "/tls";
-    const auto certificate = runtime::ReadFile(folder + "/server.crt", "the TLS certificate");
-    if (!certificate) return std::unexpected(certificate.error());
-    const auto key = runtime::ReadFile(folder + "/server.key", "the TLS key");
-    if (!key) return std::unexpected(key.error());
-    const auto tls = rpc::TlsIdentity::FromPem(*certificate, *key);
+    GRAPEVINE_ASSIGN(const auto& certificate, runtime::ReadFile(folder + "/server.crt", "the TLS certificate"));
+    GRAPEVINE_ASSIGN(const auto& key, runtime::ReadFile(folder + "/server.key", "the TLS key"));
+    const auto tls = rpc::TlsIdentity::FromPem(certificate, key);
     if (!tls) return base::Wrap(tls.error(), "'{}'", folder);
     const auto identity = [own = *tls] { return own; };
     const auto trust = [this] { return trust_; };
@@ -153,9 +148,7 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
     listening.listen_address = options_.address;
     listening.tls =
         rpc::TlsServerConfig{.identity = identity, .client_trust = trust, .require_client_certificate = true};
-    auto server = rpc::GrpcServer::Listen(loop, std::move(listening));
-    if (!server) return std::unexpected(server.error());
-    server_ = std::move(*server);
+    GRAPEVINE_ASSIGN(server_, rpc::GrpcServer::Listen(loop, std::move(listening)));
     rpc::ClientOptions dialling;
     dialling.tls = rpc::TlsClientConfig{.identity = identity, .trust = trust};
     transport_ = std::make_unique<rpc::GrpcTransport>(loop, environment_.workers, std::move(dialling));
@@ -276,25 +269,21 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   }
 
   base::Result<void> Configure(const msp::Block& block) {
-    const auto config = msp::ChannelConfig::FromBlock(block.bytes());
-    if (!config) return std::unexpected(config.error());
-    if (channel_.empty()) channel_ = (*config)->channel_id();
-    if (!(*config)->application_organizations().contains(options_.msp_id)) {
+    GRAPEVINE_ASSIGN(const auto& config, msp::ChannelConfig::FromBlock(block.bytes()));
+    if (channel_.empty()) channel_ = config->channel_id();
+    if (!config->application_organizations().contains(options_.msp_id)) {
       return base::Fail(base::ErrorCode::kDenied, "{} is not an organisation of channel {}", options_.msp_id, channel_);
     }
     const auto set_authorities = [this](const std::vector<std::string>& authorities) -> base::Result<void> {
-      auto trust = rpc::TlsTrust::FromPem(authorities);
-      if (!trust) return std::unexpected(trust.error());
-      trust_ = std::move(*trust);
+      GRAPEVINE_ASSIGN(trust_, rpc::TlsTrust::FromPem(authorities));
       return {};
     };
-    if (auto trusted = channel::TrustConfig(channel_, *config, set_authorities, crypto_.get()); !trusted)
-      return trusted;
-    const channel::JoinMessage join = channel::JoinMessageOf(**config);
+    GRAPEVINE_TRY(channel::TrustConfig(channel_, config, set_authorities, crypto_.get()));
+    const channel::JoinMessage join = channel::JoinMessageOf(*config);
     if (config_ == nullptr) gossip_->JoinChannel(channel_, join, static_cast<ledger::BlockSink&>(*this));
     channel::ReconfigureGossip(*gossip_, channel_, join);
     GRAPEVINE_INVARIANT(config_ == nullptr || block.view()->header.number > config_number_);
-    config_ = *config;
+    config_ = config;
     config_number_ = block.view()->header.number;
     FetchLowestWanted();
     return {};
@@ -392,7 +381,7 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
 base::Result<std::unique_ptr<GossipMember>> GossipMember::Open(base::IoLoop& loop, base::Workers& workers,
                                                                GossipMemberOptions options) {
   auto member = std::make_unique<AssembledMember>(loop, workers, std::move(options));
-  if (const auto started = member->Start(loop); !started) return std::unexpected(started.error());
+  GRAPEVINE_TRY(member->Start(loop));
   return member;
 }
 

@@ -94,7 +94,7 @@ Result<void> WriteBuildInfo(const fs::path& file, const std::string& builder) {
 
 Result<void> ReplaceBuildInfo(const fs::path& build, const std::string& builder) {
   const fs::path draft = build / kInfoDraft;
-  if (auto written = WriteBuildInfo(draft, builder); !written) return written;
+  GRAPEVINE_TRY(WriteBuildInfo(draft, builder));
   SyncDisk(build);
   std::error_code error;
   fs::rename(draft, build / kInfoFile, error);
@@ -106,30 +106,29 @@ Result<void> ReplaceBuildInfo(const fs::path& build, const std::string& builder)
 
 Result<void> FillScratch(const BuildScratch& scratch, const chaincode::Package& package) {
   for (const std::string& folder : {scratch.source(), scratch.metadata(), scratch.build(), scratch.release()}) {
-    if (auto made = MakeFolder(folder); !made) return made;
+    GRAPEVINE_TRY(MakeFolder(folder));
   }
   const auto write = [&](const chaincode::CodeEntry& entry) -> Result<void> {
     const fs::path path = fs::path(scratch.source()) / entry.path;
     if (entry.is_folder) return MakeFolder(path);
     if (entry.continues) return AppendToFile(path, entry.content);
-    if (auto made = MakeFolder(path.parent_path()); !made) return made;
+    GRAPEVINE_TRY(MakeFolder(path.parent_path()));
     return WriteFile(path, entry.content, static_cast<fs::perms>(entry.mode) | kOwnFile);
   };
-  auto unpacked = chaincode::UnpackCode(package.code, write, kSourcePartBytes);
-  if (!unpacked) return unpacked;
+  GRAPEVINE_TRY(chaincode::UnpackCode(package.code, write, kSourcePartBytes));
   return WriteFile(fs::path(scratch.metadata()) / "metadata.json", package.metadata.text, kOwnFile);
 }
 
 Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, const std::string& folder,
                        const std::string& package_id) {
   for (const std::string& part : {scratch.build(), scratch.release()}) {
-    if (auto checked = CheckLinks(part); !checked) return checked;
+    GRAPEVINE_TRY(CheckLinks(part));
   }
   static_cast<void>(RemoveFolder(scratch.source()));
   static_cast<void>(RemoveFolder(scratch.metadata()));
-  if (auto written = WriteBuildInfo(fs::path(scratch.folder) / kInfoFile, builder); !written) return written;
+  GRAPEVINE_TRY(WriteBuildInfo(fs::path(scratch.folder) / kInfoFile, builder));
   const fs::path builds = fs::path(folder) / "builds";
-  if (auto made = MakeFolder(builds); !made) return made;
+  GRAPEVINE_TRY(MakeFolder(builds));
   SyncDisk(scratch.folder);
   const fs::path target = builds / FileNameOf(package_id);
   static_cast<void>(RemoveFolder(target));  // else it cannot be renamed
@@ -144,9 +143,9 @@ Result<void> KeepConnection(const std::string& folder, const std::string& packag
   const BuildScratch scratch{folder + "/unfinished/" + FileNameOf(package_id)};
   const fs::path file = fs::path(scratch.folder) / kConnectionFile;
   for (const fs::path& part : {fs::path(scratch.build()), file.parent_path()}) {
-    if (auto made = MakeFolder(part); !made) return made;
+    GRAPEVINE_TRY(MakeFolder(part));
   }
-  if (auto written = WriteFile(file, connection, kOwnFile); !written) return written;
+  GRAPEVINE_TRY(WriteFile(file, connection, kOwnFile));
   return KeepBuild(scratch, builder, folder, package_id);
 }
 
@@ -213,10 +212,8 @@ Result<std::string> WriteRunFolder(const std::string& folder, const std::string&
                                    const std::string& chaincode) {
   const fs::path path = fs::path(folder) / kRunFolders / FileNameOf(package_id);
   static_cast<void>(RemoveFolder(path));
-  if (auto made = MakeFolder(path); !made) return std::unexpected(made.error());
-  if (auto written = WriteFile(path / "chaincode.json", chaincode, kOwnFile); !written) {
-    return std::unexpected(written.error());
-  }
+  GRAPEVINE_TRY(MakeFolder(path));
+  GRAPEVINE_TRY(WriteFile(path / "chaincode.json", chaincode, kOwnFile));
   return path.string();
 }
 

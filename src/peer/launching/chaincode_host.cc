@@ -50,9 +50,8 @@ std::string CertifiedHost(const base::Endpoint& endpoint) {
 }
 
 Result<rpc::TlsServerConfig> TlsFor(const LaunchAuthority& authority, const std::string& host) {
-  const auto issued = authority.IssueForServer(host);
-  if (!issued) return std::unexpected(issued.error());
-  auto identity = rpc::TlsIdentity::FromPem(issued->certificate, issued->key);
+  GRAPEVINE_ASSIGN(const auto& issued, authority.IssueForServer(host));
+  auto identity = rpc::TlsIdentity::FromPem(issued.certificate, issued.key);
   if (!identity) return std::unexpected(identity.error());
   auto trust = rpc::TlsTrust::FromPem({authority.certificate()});
   if (!trust) return std::unexpected(trust.error());
@@ -128,8 +127,7 @@ std::unique_ptr<DockerChaincodes> ChaincodeHost::MakeDocker() {
   if (configuration_.docker.endpoint.empty()) return nullptr;
   return std::make_unique<DockerChaincodes>(environment_, parts_.loop, parts_.resolvers, configuration_,
                                             [this]() -> Result<ChaincodePort> {
-                                              const auto opened = setup_ ? Result<void>() : Listen();
-                                              if (!opened) return std::unexpected(opened.error());
+                                              GRAPEVINE_TRY(setup_ ? Result<void>() : Listen());
                                               return ChaincodePort{*registrations_, *setup_};
                                             });
 }
@@ -137,7 +135,7 @@ std::unique_ptr<DockerChaincodes> ChaincodeHost::MakeDocker() {
 Result<void> ChaincodeHost::Start() {
   std::unique_ptr<ProcessLauncher> processes;
   if (!ChaincodeListenAddress(configuration_).empty()) {
-    if (auto listening = Listen(); !listening) return listening;
+    GRAPEVINE_TRY(Listen());
     processes = std::make_unique<ProcessLauncher>(environment_, processes_, *registrations_, *setup_);
   }
   if (docker_ != nullptr) docker_->Start();
@@ -180,8 +178,7 @@ Result<void> ChaincodeHost::Listen() {
   }
   options.listen_address = wanted;
   options.io_threads = parts_.io_threads;
-  const auto named = AddressFor(configuration_, wanted);
-  if (!named) return std::unexpected(named.error());
+  GRAPEVINE_ASSIGN(const auto& named, AddressFor(configuration_, wanted));
   ProcessSetup setup{.address = {},
                      .organization = configuration_.organization,
                      .authority = {},
@@ -189,19 +186,15 @@ Result<void> ChaincodeHost::Listen() {
   // Containers get their settings from the peer, but a builder of a network without TLS may ignore the certificates.
   const bool serves_only_containers = ChaincodeListenAddress(configuration_).empty();
   if (serves_only_containers || (configuration_.tls.enabled && !is_development())) {
-    auto authority = LaunchAuthority::Make(environment_.executor.WallNow());
-    if (!authority) return std::unexpected(authority.error());
-    setup.authority = std::move(*authority);
-    auto tls = TlsFor(*setup.authority, CertifiedHost(*named));
-    if (!tls) return std::unexpected(tls.error());
-    options.tls = std::move(*tls);
+    GRAPEVINE_ASSIGN(setup.authority, LaunchAuthority::Make(environment_.executor.WallNow()));
+    GRAPEVINE_ASSIGN(options.tls, TlsFor(*setup.authority, CertifiedHost(named)));
     options.tls->workers = &parts_.resolvers;
   }
   options.listener = base::Listener::kChaincodes;
   auto server = rpc::GrpcServer::Listen(parts_.loop, std::move(options), &environment_.metrics);
   if (!server) return base::Wrap(server.error(), "peer.chaincodeListenAddress '{}'", wanted);
   server_ = std::move(*server);
-  setup.address = named->ends_with(":0") ? HostPart(*named) + PortPart(server_->address()) : *named;
+  setup.address = named.ends_with(":0") ? HostPart(named) + PortPart(server_->address()) : named;
   registrations_ = std::make_unique<chaincode::Registrations>(environment_, *server_, parts_.admit);
   environment_.log.Info("chaincodes that builders start connect to {}", setup.address);
   if (setup.authority == nullptr && !is_development() && !IsThisMachineOnly(wanted)) {

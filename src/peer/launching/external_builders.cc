@@ -78,16 +78,15 @@ base::Handle ExternalBuilders::Find(const std::string& package_id,
   return environment_.workers.Run(
       base::WorkKind::kDisk,
       [folder = folder_, package_id, builders = builders_]() -> Result<BuiltPackage> {
-        auto build = FindBuild(folder, package_id);
-        if (!build) return std::unexpected(build.error());
-        const auto builder = std::ranges::find(builders, build->builder, &config::ExternalBuilder::name);
+        GRAPEVINE_ASSIGN(auto&& build, FindBuild(folder, package_id));
+        const auto builder = std::ranges::find(builders, build.builder, &config::ExternalBuilder::name);
         if (builder == builders.end()) {
           return base::Fail(
               ErrorCode::kUnavailable,
               "chaincode '{}' was already built with builder '{}', but that builder is no longer available", package_id,
-              build->builder);
+              build.builder);
         }
-        return BuiltPackage{.id = package_id, .build = std::move(*build), .builder = *builder};
+        return BuiltPackage{.id = package_id, .build = std::move(build), .builder = *builder};
       },
       std::move(found));
 }

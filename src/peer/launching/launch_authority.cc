@@ -38,9 +38,8 @@ Result<LaunchKey> MakeLaunchKey() {
   }
   char* text = nullptr;
   const auto size = static_cast<std::size_t>(BIO_get_mem_data(bio.get(), &text));
-  auto key = crypto::PrivateKey::FromPem({text, size});
-  if (!key) return std::unexpected(key.error());
-  return LaunchKey{.pem = {text, size}, .key = std::move(*key)};
+  GRAPEVINE_ASSIGN(auto&& key, crypto::PrivateKey::FromPem({text, size}));
+  return LaunchKey{.pem = {text, size}, .key = std::move(key)};
 }
 
 }  // namespace
@@ -59,9 +58,8 @@ struct LaunchAuthority::Native {
     fields.not_before = now - std::chrono::days(1);
     fields.not_after = now + kLifetime;
     const std::string content = x509::ToBeSigned(fields);
-    const auto signature = key.Sign(content, crypto::HashAlgorithm::kSha256);
-    if (!signature) return std::unexpected(signature.error());
-    return LaunchCredentials{.certificate = x509::SignedPem("CERTIFICATE", content, *signature), .key = subject->pem};
+    GRAPEVINE_ASSIGN(const auto& signature, key.Sign(content, crypto::HashAlgorithm::kSha256));
+    return LaunchCredentials{.certificate = x509::SignedPem("CERTIFICATE", content, signature), .key = subject->pem};
   }
 
   x509::Time now;

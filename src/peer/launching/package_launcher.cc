@@ -31,18 +31,17 @@ Result<Connection> FindConnection(const Package& package, const std::string& val
 
 // If `values` do not fill the places any more, the connection that was kept at the installation counts.
 Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values, const std::string& folder) {
-  auto package = chaincode::ParsePackage(bytes);
-  if (!package) return std::unexpected(package.error());
+  GRAPEVINE_ASSIGN(auto&& package, chaincode::ParsePackage(bytes));
   // The builds of earlier releases lack the indexes. Only a Fabric peer needs them, so an error stops no launch.
-  if (chaincode::IsService(*package)) static_cast<void>(KeepIndexFiles(folder, *package));
-  auto connection = FindConnection(*package, values);
-  if (!connection && chaincode::IsService(*package)) {
-    const auto kept = FindBuild(folder, package->id);
+  if (chaincode::IsService(package)) static_cast<void>(KeepIndexFiles(folder, package));
+  auto connection = FindConnection(package, values);
+  if (!connection && chaincode::IsService(package)) {
+    const auto kept = FindBuild(folder, package.id);
     if (kept && kept->connection) {
       connection = chaincode::ParseConnection(*kept->connection, {});
     }
   }
-  return ParsedPackage{.package = std::make_shared<const Package>(std::move(*package)),
+  return ParsedPackage{.package = std::make_shared<const Package>(std::move(package)),
                        .connection = std::move(connection)};
 }
 
@@ -55,10 +54,9 @@ chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values
     return workers.Run(
         base::WorkKind::kDisk,
         [package, values, folder, builder]() -> Result<void> {
-          const auto connection = FindConnection(*package, values);
-          if (!connection) return std::unexpected(connection.error());
+          GRAPEVINE_ASSIGN(const auto& connection, FindConnection(*package, values));
           if (chaincode::ConnectionOf(*package, {})) return {};  // it has no places
-          const auto kept = KeepConnection(folder, package->id, chaincode::FormatConnection(*connection), builder);
+          const auto kept = KeepConnection(folder, package->id, chaincode::FormatConnection(connection), builder);
           return kept ? KeepIndexFiles(folder, *package) : kept;
         },
         std::move(built));

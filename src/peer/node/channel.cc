@@ -280,9 +280,7 @@ void Channel::Committed(std::uint64_t number, const base::Bytes& block, bool is_
 }
 
 base::Result<void> Channel::ApplyConfiguration(const base::Bytes& block) {
-  auto configuration = setup_.apply(block);
-  if (!configuration) return std::unexpected(configuration.error());
-  setup_.configuration = std::move(*configuration);
+  GRAPEVINE_ASSIGN(setup_.configuration, setup_.apply(block));
   if (follower_) follower_->SetStoredConfig(setup_.configuration.config);
   committer_.SetEpoch(setup_.configuration.join.sequence);
   channel::ReconfigureGossip(parts_.gossip, setup_.name, setup_.configuration.join);

@@ -61,13 +61,13 @@ std::size_t BodyLimitOf(std::string_view path, std::size_t otherwise) {
 Result<std::unique_ptr<OperationsServer>> OperationsServer::Listen(base::IoLoop& loop, OperationsOptions options,
                                                                    OperationsSources sources) {
   std::unique_ptr<OperationsServer> server(new OperationsServer(loop, std::move(options), std::move(sources)));
-  if (const auto started = server->Start(loop); !started) return std::unexpected(started.error());
+  GRAPEVINE_TRY(server->Start(loop));
   return server;
 }
 
 Result<void> OperationsServer::Start(base::IoLoop& loop) {
   if (options_.tls) {
-    if (auto usable = CheckTls(*options_.tls); !usable) return usable;
+    GRAPEVINE_TRY(CheckTls(*options_.tls));
   }
   const OperationsTls tls = options_.tls.value_or(OperationsTls{});
   const OperationsLimits& limits = options_.limits;

@@ -69,8 +69,7 @@ base::Result<base::WallTime> CheckReader(const msp::ChannelConfig& config, const
   const auto reader = config.msp_manager().Deserialize(request.identity);
   if (!reader) return std::unexpected(reader.error());
   const auto signers = msp::AcceptedSigners([&](const base::Bytes&) { return reader; }, std::array{request});
-  const auto allowed = config.policies().Get(PolicyPath(config, "Readers"))->EvaluateSigners(signers);
-  if (!allowed) return std::unexpected(allowed.error());
+  GRAPEVINE_TRY(config.policies().Get(PolicyPath(config, "Readers"))->EvaluateSigners(signers));
   return (*reader)->not_after();
 }
 

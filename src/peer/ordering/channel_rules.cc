@@ -65,7 +65,7 @@ Result<BatchSize> ReadOrdererValues(const ::common::ConfigGroup& group) {
   }
   auto batch_size = ReadBatchSize(group);
   if (!batch_size) return batch_size;
-  if (auto timeout = CheckBatchTimeout(group); !timeout) return std::unexpected(timeout.error());
+  GRAPEVINE_TRY(CheckBatchTimeout(group));
   return batch_size;
 }
 

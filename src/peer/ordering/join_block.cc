@@ -36,7 +36,7 @@ Result<ChannelRulesPtr> ReadJoinBlock(const msp::Block& block) {
 }
 
 Result<void> CheckMayOrder(const ChannelRules& rules, const SigningIdentity& orderer, base::ByteView tls_certificate) {
-  if (auto single = CheckSingleConsenter(rules); !single) return single;
+  GRAPEVINE_TRY(CheckSingleConsenter(rules));
   if (!tls_certificate.empty()) {
     const auto own = msp::Certificate::FromPem(tls_certificate);
     if (!own) return base::Wrap(own.error(), "this orderer's TLS certificate");

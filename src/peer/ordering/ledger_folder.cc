@@ -16,18 +16,16 @@ constexpr std::string_view kRemovalSuffix = ".remove";
 }  // namespace
 
 Result<std::vector<ledger::OpenedLedger>> LedgerFolder::OpenAll() const {
-  const auto removals = NamesIn(RemovalsFolder());
-  if (!removals) return std::unexpected(removals.error());
-  for (const std::string& mark : *removals) {
+  GRAPEVINE_ASSIGN(const auto& removals, NamesIn(RemovalsFolder()));
+  for (const std::string& mark : removals) {
     if (!mark.ends_with(kRemovalSuffix)) continue;
     const std::string channel = mark.substr(0, mark.size() - kRemovalSuffix.size());
     if (!CheckChannelName(channel)) continue;
-    if (const auto erased = Erase(channel); !erased) return std::unexpected(erased.error());
+    GRAPEVINE_TRY(Erase(channel));
   }
-  const auto channels = NamesIn(ChainsFolder());
-  if (!channels) return std::unexpected(channels.error());
+  GRAPEVINE_ASSIGN(const auto& channels, NamesIn(ChainsFolder()));
   std::vector<ledger::OpenedLedger> ledgers;
-  for (const std::string& channel : *channels) {
+  for (const std::string& channel : channels) {
     if (!CheckChannelName(channel)) continue;
     auto opened = ledger::OpenLedger(*files_, *index_, StoreOf(channel));
     if (!opened) return base::Wrap(opened.error(), "channel {}", channel);
@@ -37,19 +35,18 @@ Result<std::vector<ledger::OpenedLedger>> LedgerFolder::OpenAll() const {
 }
 
 Result<ledger::OpenedLedger> LedgerFolder::Create(const std::string& channel, const msp::Block& first) const {
-  if (const auto erased = Erase(channel); !erased) return std::unexpected(erased.error());
+  GRAPEVINE_TRY(Erase(channel));
   const msp::BlockHeader& header = first.view()->header;
   ledger::BlockStoreConfig config = StoreOf(channel);
   if (header.number > 0)
     config.start = {.first_block = header.number, .previous_hash = std::string(header.previous_hash)};
-  auto store = ledger::BlockStore::Open(*files_, *index_, std::move(config));
-  if (!store) return std::unexpected(store.error());
-  if (const auto outcome = (*store)->Append(std::array{first}); outcome.error) {
-    store->reset();
+  GRAPEVINE_ASSIGN(auto&& store, ledger::BlockStore::Open(*files_, *index_, std::move(config)));
+  if (const auto outcome = store->Append(std::array{first}); outcome.error) {
+    store.reset();
     (void)Erase(channel);  // The block may have been stored after all.
     return std::unexpected(*outcome.error);
   }
-  return ledger::OpenedLedger{.store = std::move(*store),
+  return ledger::OpenedLedger{.store = std::move(store),
                               .config_block = ledger::ConfigBlock{.number = header.number, .block = first.bytes()}};
 }
 
@@ -75,16 +72,15 @@ Result<void> LedgerFolder::Erase(const std::string& channel) const {
   });
   if (!scanned) return scanned;
   if (!keys.changes.empty()) {
-    if (auto written = index_->Write(keys, true); !written) return written;
+    GRAPEVINE_TRY(index_->Write(keys, true));
   }
   const std::string folder = StoreOf(channel).folder;
-  const auto names = NamesIn(folder);
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
-    if (auto removed = files_->Remove(folder + "/" + name); !removed) return removed;
+  GRAPEVINE_ASSIGN(const auto& names, NamesIn(folder));
+  for (const std::string& name : names) {
+    GRAPEVINE_TRY(files_->Remove(folder + "/" + name));
   }
-  if (!names->empty()) {
-    if (auto synced = files_->SyncFolder(folder); !synced) return synced;
+  if (!names.empty()) {
+    GRAPEVINE_TRY(files_->SyncFolder(folder));
     (void)files_->Remove(folder);  // An empty folder is no channel, so it may stay.
   }
   const auto unmarked = files_->Remove(RemovalsFolder() + "/" + channel + std::string(kRemovalSuffix));

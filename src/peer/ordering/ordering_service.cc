@@ -40,7 +40,7 @@ Result<ChannelRulesPtr> RulesOfStored(const ledger::OpenedLedger& opened, const 
   if (!opened.config_block) return base::Fail(base::ErrorCode::kCorrupt, "its ledger has no configuration block");
   auto rules = RulesOfBlock(opened.config_block->block);
   if (!rules) return rules;
-  if (const auto allowed = CheckMayOrder(**rules, orderer, {}); !allowed) return std::unexpected(allowed.error());
+  GRAPEVINE_TRY(CheckMayOrder(**rules, orderer, {}));
   return rules;
 }
 
@@ -49,11 +49,10 @@ Result<ChannelRulesPtr> RulesOfStored(const ledger::OpenedLedger& opened, const 
 Result<std::unique_ptr<OrderingService>> OrderingService::Open(const base::Environment& environment,
                                                                base::Server& server, LedgerFolder folder,
                                                                OrderingConfig config) {
-  auto ledgers = folder.OpenAll();
-  if (!ledgers) return std::unexpected(ledgers.error());
+  GRAPEVINE_ASSIGN(auto&& ledgers, folder.OpenAll());
   std::unique_ptr<OrderingService> service(
       new OrderingService(environment, server, std::move(folder), std::move(config)));
-  for (ledger::OpenedLedger& opened : *ledgers) {
+  for (ledger::OpenedLedger& opened : ledgers) {
     auto rules = RulesOfStored(opened, service->config_.identity);
     if (!rules) return base::Wrap(rules.error(), "channel {}", opened.store->channel());
     service->Serve(std::move(opened), std::move(*rules));

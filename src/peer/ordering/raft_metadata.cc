@@ -105,9 +105,9 @@ Result<void> CheckRaftMetadata(const ChannelRules& rules, base::WallTime now) {
   const auto metadata = RaftMetadataOf(rules);
   if (!metadata)
     return Fail(ErrorCode::kInvalid, "failed to unmarshal etcdraft metadata configuration: {}", kMalformed);
-  if (auto usable = CheckRaftOptions(*metadata); !usable) return usable;
+  GRAPEVINE_TRY(CheckRaftOptions(*metadata));
   for (const ::etcdraft::Consenter& consenter : metadata->consenters()) {
-    if (auto issued = CheckConsenter(consenter, *rules.config, now, ConsenterAge::kKnown); !issued) return issued;
+    GRAPEVINE_TRY(CheckConsenter(consenter, *rules.config, now, ConsenterAge::kKnown));
   }
   return {};
 }
@@ -121,7 +121,7 @@ Result<void> CheckAddedConsenters(const ChannelRules& current, const ChannelRule
       return known.client_tls_cert() == consenter.client_tls_cert();
     };
     if (std::ranges::any_of(before.consenters(), is_same)) continue;
-    if (auto valid = CheckConsenter(consenter, *next.config, now, ConsenterAge::kAdded); !valid) return valid;
+    GRAPEVINE_TRY(CheckConsenter(consenter, *next.config, now, ConsenterAge::kAdded));
   }
   return {};
 }

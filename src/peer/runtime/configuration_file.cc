@@ -182,9 +182,8 @@ void ChooseDataFolder(config::Configuration& configuration) {
 }
 
 base::Result<config::SettingInputs> ReadSettingInputs(const std::string& file, const ProcessEnvironment& process) {
-  const auto text = encoding::DecodeFile(ReadFile(file, "the configuration"));
-  if (!text) return std::unexpected(text.error());
-  auto values = config::ReadCoreYaml(*text);
+  GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(ReadFile(file, "the configuration")));
+  auto values = config::ReadCoreYaml(text);
   if (!values) return base::Wrap(values.error(), "'{}'", file);
   config::SettingInputs inputs{.file = std::move(*values), .environment = process};
   std::error_code error;
@@ -225,18 +224,15 @@ base::Result<LoadedConfiguration> LoadWithInputs(const std::string& path, const 
   LoadedConfiguration loaded{.path = path, .reading = {}};
   std::error_code error;
   if (path.empty()) {
-    auto found = FindFile(process);
-    if (!found) return std::unexpected(found.error());
-    loaded.path = std::move(*found);
+    GRAPEVINE_ASSIGN(loaded.path, FindFile(process));
   } else if (fs::is_directory(path, error)) {
     loaded.path = FileIn(path);
     if (loaded.path.empty()) loaded.path = (fs::path(path) / kFileNames.front()).string();
   }
   const fs::path folder = fs::absolute(loaded.path, error).parent_path();
-  auto inputs = ReadSettingInputs(loaded.path, process);
-  if (!inputs) return std::unexpected(inputs.error());
-  used = *inputs;
-  auto& [values, environment] = *inputs;
+  GRAPEVINE_ASSIGN(auto&& inputs, ReadSettingInputs(loaded.path, process));
+  used = inputs;
+  auto& [values, environment] = inputs;
   const char* const other_kind = KindOfOtherFile(values);
   const std::string others = NamesOfOthers(values);
   if (other_kind != nullptr) {

@@ -51,9 +51,8 @@ base::Bytes OrdererDialer::client_certificate() const {
 Result<std::shared_ptr<rpc::GrpcTransport>> OrdererDialer::TransportFor(Authorities authorities) {
   // Each time as they are now: the system renews them.
   if (options_.tls && authorities.empty()) {
-    auto roots = ReadSystemRoots();
-    if (!roots) return std::unexpected(roots.error());
-    authorities.push_back(std::move(*roots));
+    GRAPEVINE_ASSIGN(auto&& roots, ReadSystemRoots());
+    authorities.push_back(std::move(roots));
   }
   const auto known = transports_.find(authorities);
   if (known != transports_.end()) return known->second;

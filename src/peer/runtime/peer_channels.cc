@@ -89,12 +89,10 @@ class FolderHost final : public node::ChannelHost {
   explicit FolderHost(PeerChannelsParts parts) : parts_(std::move(parts)) {}
 
   Result<Inventory> ListChannels() override {
-    const auto names = parts_.data.Channels();
-    if (!names) return std::unexpected(names.error());
-    const auto left_out = LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read();
-    if (!left_out) return std::unexpected(left_out.error());
-    Inventory found{.joined = *names, .paused = parts_.data.PausedChannels()};
-    for (const auto& [name, reason] : *left_out) {
+    GRAPEVINE_ASSIGN(const auto& names, parts_.data.Channels());
+    GRAPEVINE_ASSIGN(const auto& left_out, LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read());
+    Inventory found{.joined = names, .paused = parts_.data.PausedChannels()};
+    for (const auto& [name, reason] : left_out) {
       if (parts_.data.HasLedger(name)) continue;
       found.left_out[name] =
           fmt::format("{}; if this peer need not serve it, `grapevine channel leave -c {}`", reason, name);
@@ -136,12 +134,10 @@ class FolderHost final : public node::ChannelHost {
     }
     return [&data = parts_.data, &disk = parts_.disk, from = std::move(folder), taker = std::move(taker),
             stop = parts_.stop]() -> Result<Draft> {
-      auto begun = DraftSnapshotLedger(disk, from, taker, stop);
-      if (!begun) return std::unexpected(std::move(begun.error()));
-      const std::string name = begun->info.channel;
-      return Draft{name, [&data, name, draft = std::move(begun->folder), stop]() -> Result<StoredChannel> {
-                     const auto made = draft != nullptr ? data.BeginLedger(name, *draft) : Result<void>();
-                     if (!made) return std::unexpected(made.error());
+      GRAPEVINE_ASSIGN(auto&& begun, DraftSnapshotLedger(disk, from, taker, stop));
+      const std::string name = begun.info.channel;
+      return Draft{name, [&data, name, draft = std::move(begun.folder), stop]() -> Result<StoredChannel> {
+                     GRAPEVINE_TRY(draft != nullptr ? data.BeginLedger(name, *draft) : Result<void>());
                      return OpenStoredChannel(data, name, {}, stop);
                    }};
     };
@@ -204,8 +200,7 @@ class FolderHost final : public node::ChannelHost {
   Result<msp::ChannelConfigPtr> Use(const std::string& name, const msp::ChannelConfigPtr& config,
                                     msp::MspMessageCrypto* crypto) {
     const auto set_authorities = [&](const auto& authorities) { return parts_.tls.SetChannel(name, authorities); };
-    const auto trusted = channel::TrustConfig(name, config, set_authorities, crypto);
-    if (!trusted) return std::unexpected(trusted.error());
+    GRAPEVINE_TRY(channel::TrustConfig(name, config, set_authorities, crypto));
     return config;
   }
 

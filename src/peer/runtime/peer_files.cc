@@ -227,14 +227,11 @@ class Reader {
   }
 
   base::Result<std::shared_ptr<const rpc::TlsIdentity>> FindInToken(const std::string& chain) {
-    const auto without_key = rpc::TlsIdentity::FromSigner(chain, {});
-    if (!without_key) return std::unexpected(without_key.error());
-    const auto certificate = msp::Certificate::FromDer((*without_key)->certificate());
-    if (!certificate) return std::unexpected(certificate.error());
-    const auto key = reading_.files.find_key((*certificate)->public_key());
-    if (!key) return std::unexpected(key.error());
-    reading_.files.tls_keys_in_token.push_back(*key);
-    return rpc::TlsIdentity::FromSigner(chain, [own = *key](base::ByteView digest) { return own.SignDigest(digest); });
+    GRAPEVINE_ASSIGN(const auto& without_key, rpc::TlsIdentity::FromSigner(chain, {}));
+    GRAPEVINE_ASSIGN(const auto& certificate, msp::Certificate::FromDer(without_key->certificate()));
+    GRAPEVINE_ASSIGN(const auto& key, reading_.files.find_key(certificate->public_key()));
+    reading_.files.tls_keys_in_token.push_back(key);
+    return rpc::TlsIdentity::FromSigner(chain, [own = key](base::ByteView digest) { return own.SignDigest(digest); });
   }
 
   void ReadAuthorities(std::string_view key, const std::string& path, std::vector<std::string>& into) {
@@ -289,15 +286,13 @@ base::Result<PeerFiles> ReadValidPeerFiles(const Configuration& configuration) {
 }
 
 base::Result<msp::LocalMsp> LoadLocalMsp(const Configuration& configuration, base::WallTime now) {
-  const auto files = FilesUnlessError(Reader(configuration).RunForMsp());
-  if (!files) return std::unexpected(files.error());
-  return msp::LoadLocalMsp(files->msp, configuration.organization, kLocalMspVersion, now, files->find_key);
+  GRAPEVINE_ASSIGN(const auto& files, FilesUnlessError(Reader(configuration).RunForMsp()));
+  return msp::LoadLocalMsp(files.msp, configuration.organization, kLocalMspVersion, now, files.find_key);
 }
 
 base::Result<std::shared_ptr<const rpc::TlsIdentity>> LoadClientTlsIdentity(const Configuration& configuration) {
-  const auto files = FilesUnlessError(Reader(configuration).RunForClientTls());
-  if (!files) return std::unexpected(files.error());
-  return files->tls.client;
+  GRAPEVINE_ASSIGN(const auto& files, FilesUnlessError(Reader(configuration).RunForClientTls()));
+  return files.tls.client;
 }
 
 std::vector<std::string> WatchedPaths(const Configuration& configuration) {

@@ -49,9 +49,8 @@ void RealPeer::ReserveIncarnation(Done done) {
 }
 
 Result<void> RealPeer::Reload(PeerFiles files) {
-  auto identity = FindNewIdentity(files);
-  if (!identity) return std::unexpected(identity.error());
-  return TakeUp(std::move(files), std::move(*identity));
+  GRAPEVINE_ASSIGN(auto&& identity, FindNewIdentity(files));
+  return TakeUp(std::move(files), std::move(identity));
 }
 
 void RealPeer::Renew(PeerFiles files, Done done) {
@@ -82,9 +81,9 @@ Result<void> RealPeer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> iden
   const bool is_other_node = identity.has_value() || files.overrides != files_.overrides;
   if (is_other_node && running() && reserved_incarnation_ == 0) {
     // A full disk would keep the node from starting again: it must show before the node is stopped.
-    if (auto written = data_->WriteIncarnation(durable_incarnation_); !written) return written;
+    GRAPEVINE_TRY(data_->WriteIncarnation(durable_incarnation_));
   }
-  if (auto taken = TakeFiles(std::move(files), std::move(identity)); !taken) return taken;
+  GRAPEVINE_TRY(TakeFiles(std::move(files), std::move(identity)));
   log_.Info("certificates and keys are read again{}", is_other_node ? ": the identity is taken up by a new start" : "");
   core_->channels().CheckOwnCertificates();
   if (!is_other_node || !running()) return {};

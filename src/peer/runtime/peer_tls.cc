@@ -28,17 +28,14 @@ Result<void> PeerTls::Trust(const TlsMaterial& material) {
   client_texts.insert(material.client_authorities.begin(), material.client_authorities.end());
   const auto renew = [](const Trusted& known, std::set<std::string> wanted) -> Result<Trusted> {
     if (known.trust != nullptr && known.texts == wanted) return known;
-    auto trust = rpc::TlsTrust::FromPem({wanted.begin(), wanted.end()});
-    if (!trust) return std::unexpected(trust.error());
-    return Trusted{.texts = std::move(wanted), .trust = std::move(*trust)};
+    GRAPEVINE_ASSIGN(auto&& trust, rpc::TlsTrust::FromPem({wanted.begin(), wanted.end()}));
+    return Trusted{.texts = std::move(wanted), .trust = std::move(trust)};
   };
-  auto as_client = renew(as_client_, std::move(texts));
-  if (!as_client) return std::unexpected(as_client.error());
+  GRAPEVINE_ASSIGN(auto&& as_client, renew(as_client_, std::move(texts)));
   // Both roles usually trust the same authorities, and OpenSSL is slow to parse them.
-  auto as_server = renew(as_client->texts == client_texts ? *as_client : as_server_, client_texts);
-  if (!as_server) return std::unexpected(as_server.error());
-  as_client_ = std::move(*as_client);
-  as_server_ = std::move(*as_server);
+  GRAPEVINE_ASSIGN(auto&& as_server, renew(as_client.texts == client_texts ? as_client : as_server_, client_texts));
+  as_client_ = std::move(as_client);
+  as_server_ = std::move(as_server);
   return {};
 }
 

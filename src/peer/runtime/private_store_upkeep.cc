@@ -81,11 +81,9 @@ void PrivateStoreUpkeep::Check() {
 }
 
 Result<PrivateStoreUpkeep::Opened> PrivateStoreUpkeep::OpenStore(OnDemandIndex& store, const std::stop_token& stop) {
-  auto damage = store.OpenExisting(stop);
-  if (!damage) return std::unexpected(damage.error());
-  auto mark = store.Get(base::kDamageMark);
-  if (!mark) return std::unexpected(mark.error());
-  return Opened{.mark = mark->value_or(""), .damage = std::move(*damage), .has_set_aside = HasSetAsideFiles(store)};
+  GRAPEVINE_ASSIGN(auto&& damage, store.OpenExisting(stop));
+  GRAPEVINE_ASSIGN(auto&& mark, store.Get(base::kDamageMark));
+  return Opened{.mark = mark.value_or(""), .damage = std::move(damage), .has_set_aside = HasSetAsideFiles(store)};
 }
 
 void PrivateStoreUpkeep::Open() {

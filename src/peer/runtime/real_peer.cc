@@ -155,9 +155,8 @@ Result<std::string> ReadDeclaredPackage(const config::DeclaredChaincode& declare
 }
 
 Result<std::string> ReadDeclaredAuthorities(const std::string& path) {
-  auto content = ReadDeclaredFile(path, "caCertsFile");
-  if (!content) return content;
-  const std::vector<std::string> texts = {encoding::DecodeText(std::move(*content))};
+  GRAPEVINE_ASSIGN(auto&& content, ReadDeclaredFile(path, "caCertsFile"));
+  const std::vector<std::string> texts = {encoding::DecodeText(std::move(content))};
   if (const auto trust = rpc::TlsTrust::FromPem(texts); !trust)
     return base::Wrap(trust.error(), "caCertsFile '{}'", path);
   return texts.front();
@@ -170,9 +169,8 @@ base::Error MissingPeerFiles() {
 }  // namespace
 
 Result<std::shared_ptr<const PeerFiles>> LoadPeerFiles(const config::Configuration& configuration) {
-  auto files = ReadValidPeerFiles(configuration);
-  if (!files) return std::unexpected(files.error());
-  return std::make_shared<const PeerFiles>(std::move(*files));
+  GRAPEVINE_ASSIGN(auto&& files, ReadValidPeerFiles(configuration));
+  return std::make_shared<const PeerFiles>(std::move(files));
 }
 
 Result<std::unique_ptr<Peer>> Peer::Open(PeerHost host, PeerOptions options) {
@@ -208,7 +206,7 @@ RealPeer::~RealPeer() {
 Result<std::unique_ptr<RealPeer>> RealPeer::Open(PeerHost host, RealPeerOptions options) {
   config::DeriveLeaderDefaults(options.configuration);
   auto peer = std::unique_ptr<RealPeer>(new RealPeer(host, std::move(options)));
-  if (auto opened = peer->Open(); !opened) return std::unexpected(opened.error());
+  GRAPEVINE_TRY(peer->Open());
   return peer;
 }
 
@@ -217,33 +215,29 @@ base::Environment RealPeer::MakeEnvironment() {
 }
 
 Result<void> RealPeer::Open() {
-  auto identity = FindNewIdentity(files_);
-  if (!identity) return std::unexpected(identity.error());
-  if (auto taken = TakeFiles(std::move(files_), std::move(*identity)); !taken) return taken;
-  if (auto opened = OpenDataFolder(); !opened) return opened;
+  GRAPEVINE_ASSIGN(auto&& identity, FindNewIdentity(files_));
+  GRAPEVINE_TRY(TakeFiles(std::move(files_), std::move(identity)));
+  GRAPEVINE_TRY(OpenDataFolder());
   const auto crossings = StartIoThreads(host_.loop, configuration_.io_threads);
   if (!crossings) return base::Wrap(crossings.error(), "grapevine.ioThreads");
   if (!crossings->empty()) io_threads_ = std::make_shared<rpc::IoThreads>(*crossings);
-  auto chaincodes = ChaincodeHost::Open(base::WithLogger(MakeEnvironment(), "chaincode"),
-                                        {host_.loop, host_.workers, host_.files, io_threads_, hooks_.admit_chaincode},
-                                        configuration_);
-  if (!chaincodes) return std::unexpected(chaincodes.error());
-  chaincode_host_ = std::move(*chaincodes);
-  if (auto opened = OpenChannels(); !opened) return opened;
+  GRAPEVINE_ASSIGN(chaincode_host_,
+                   ChaincodeHost::Open(base::WithLogger(MakeEnvironment(), "chaincode"),
+                                       {host_.loop, host_.workers, host_.files, io_threads_, hooks_.admit_chaincode},
+                                       configuration_));
+  GRAPEVINE_TRY(OpenChannels());
   return Listen();
 }
 
 Result<void> RealPeer::OpenDataFolder() {
-  auto data = DataFolder::Open(host_.files, configuration_.data_folder);
-  if (!data) return std::unexpected(data.error());
-  data_ = std::move(*data);
+  GRAPEVINE_ASSIGN(data_, DataFolder::Open(host_.files, configuration_.data_folder));
   if (!data_->discarded_index().empty()) {
     log_.Warn("the index of blocks is rebuilt: {}", data_->discarded_index());
   }
   SuperviseStores();
   OpenPrivateData();
   const auto& validation = configuration_.validation;
-  if (auto used = data_->UseRules(validation.enabled ? validation.state_database : ""); !used) return used;
+  GRAPEVINE_TRY(data_->UseRules(validation.enabled ? validation.state_database : ""));
   for (const std::string& leftover : leftovers()) log_.Warn("{}", leftover);
   const auto incarnation = data_->ReadIncarnation();
   if (!incarnation && incarnation.error().code != ErrorCode::kCorrupt) return std::unexpected(incarnation.error());
@@ -263,7 +257,7 @@ Result<void> RealPeer::OpenChannels() {
                                .disk = host_.files,
                                .stop = stop_.get_token(),
                                .taking_part = [this](const std::string& channel) { client_joins_.Follow(channel); }});
-  if (auto opened = core_->OpenChannels(std::move(host), opens_in_background_); !opened) return opened;
+  GRAPEVINE_TRY(core_->OpenChannels(std::move(host), opens_in_background_));
   client_joins_.WatchResets(*data_, workers_);
   return {};
 }
@@ -351,7 +345,7 @@ Result<void> RealPeer::Listen() {
 
 Result<void> RealPeer::Start() {
   if (server_ == nullptr) {
-    if (auto listening = Listen(); !listening) return listening;
+    GRAPEVINE_TRY(Listen());
   }
   rpc::ClientOptions client;
   if (configuration_.tls.enabled) {
@@ -376,7 +370,7 @@ Result<void> RealPeer::Start() {
   orderers.proxies = ProxiesOf(configuration_);
   orderers_ = std::make_unique<OrdererDialer>(host_.loop, host_.workers, std::move(orderers), &metrics_);
   chaincodes_.reset();
-  if (auto started = chaincode_host_->Start(); !started) return started;
+  GRAPEVINE_TRY(chaincode_host_->Start());
   chaincode::ChaincodeSettings launching = LaunchingOf(configuration_);
   if (hooks_.chaincode_config) hooks_.chaincode_config(launching);
   chaincodes_ = std::make_unique<chaincode::Chaincodes>(base::WithLogger(MakeEnvironment(), "chaincode"),

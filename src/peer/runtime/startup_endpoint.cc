@@ -13,18 +13,17 @@ base::Result<std::unique_ptr<StartupEndpoint>> StartupEndpoint::Listen(const con
     return std::vector<FailedCheck>{
         {.component = "gossip", .reason = "the peer is starting; the log has its progress"}};
   };
-  auto server = OperationsServer::Listen(endpoint->loop_, OperationsOptionsOf(config, tls),
-                                         {.metrics = endpoint->metrics_,
-                                          .show_metrics = config.metrics_provider == "prometheus",
-                                          .log = log,
-                                          .check_health = [] { return std::vector<FailedCheck>(); },
-                                          .version = std::move(program.version),
-                                          .commit = std::move(program.commit),
-                                          .find_troubles = find_troubles,
-                                          .fabric_release = std::move(program.fabric_release),
-                                          .check_readiness = find_troubles});
-  if (!server) return std::unexpected(server.error());
-  endpoint->server_ = std::move(*server);
+  GRAPEVINE_ASSIGN(auto&& server, OperationsServer::Listen(endpoint->loop_, OperationsOptionsOf(config, tls),
+                                                           {.metrics = endpoint->metrics_,
+                                                            .show_metrics = config.metrics_provider == "prometheus",
+                                                            .log = log,
+                                                            .check_health = [] { return std::vector<FailedCheck>(); },
+                                                            .version = std::move(program.version),
+                                                            .commit = std::move(program.commit),
+                                                            .find_troubles = find_troubles,
+                                                            .fabric_release = std::move(program.fabric_release),
+                                                            .check_readiness = find_troubles}));
+  endpoint->server_ = std::move(server);
   endpoint->thread_ = std::jthread([&loop = endpoint->loop_] { loop.Run(); });
   return endpoint;
 }

@@ -19,12 +19,10 @@ Result<std::set<std::uint64_t>> ReadBlockNumbers(base::FileSystem& files, const 
   auto file = files.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return std::set<std::uint64_t>();
   if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->Size();
-  if (!size) return std::unexpected(size.error());
-  const auto text = (*file)->ReadAt(0, *size);
-  if (!text) return std::unexpected(text.error());
+  GRAPEVINE_ASSIGN(const auto& size, (*file)->Size());
+  GRAPEVINE_ASSIGN(const auto& text, (*file)->ReadAt(0, size));
   std::set<std::uint64_t> blocks;
-  for (std::string_view rest = *text; !rest.empty();) {
+  for (std::string_view rest = text; !rest.empty();) {
     std::uint64_t block = 0;
     const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), block);
     rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
@@ -39,7 +37,7 @@ Result<std::set<std::uint64_t>> ReadBlockNumbers(base::FileSystem& files, const 
 
 Result<void> WriteBlockNumbers(base::FileSystem& files, const std::string& folder, const std::string& name,
                                const std::set<std::uint64_t>& blocks) {
-  if (auto made = files.MakeFolder(folder); !made) return made;
+  GRAPEVINE_TRY(files.MakeFolder(folder));
   std::string text;
   for (const std::uint64_t block : blocks) text += fmt::format("{}\n", block);
   return ledger::WriteFileOnce(files, folder, name, text);

@@ -65,17 +65,17 @@ bool IsChannelName(std::string_view name) { return ordering::CheckChannelName(na
 Result<std::unique_ptr<DataFolder>> DataFolder::Open(base::FileSystem& files, const std::string& folder) {
   if (folder.empty()) return Fail(ErrorCode::kInvalid, "peer.fileSystemPath is not set: name a folder for the ledgers");
   auto data = std::unique_ptr<DataFolder>(new DataFolder(files, folder));
-  if (auto prepared = data->Prepare(); !prepared) return std::unexpected(prepared.error());
+  GRAPEVINE_TRY(data->Prepare());
   return data;
 }
 
 Result<void> DataFolder::Prepare() {
-  if (auto sound = RefuseMixedBackup(files_, folder_); !sound) return sound;
+  GRAPEVINE_TRY(RefuseMixedBackup(files_, folder_));
   if (const auto obstacle = FindFabricLedgers(files_, folder_)) {
     return Fail(ErrorCode::kInvalid, "peer.fileSystemPath '{}': {}; {}", folder_, obstacle->rule, obstacle->remedy);
   }
   for (const std::string& needed : {own_folder(), chains_folder()}) {
-    if (auto made = files_.MakeFolder(needed); !made) return made;
+    GRAPEVINE_TRY(files_.MakeFolder(needed));
   }
   std::error_code error;
   fs::permissions(own_folder(), fs::perms::owner_all, error);
@@ -91,13 +91,12 @@ Result<void> DataFolder::Prepare() {
   }
   if (!lock) return std::unexpected(lock.error());
   lock_ = std::move(*lock);
-  if (auto restored = RestoreBackup(files_, folder_); !restored) return restored;
-  if (auto removed = RemoveDrafts(); !removed) return removed;
+  GRAPEVINE_TRY(RestoreBackup(files_, folder_));
+  GRAPEVINE_TRY(RemoveDrafts());
   MoveStates();
-  auto index = LevelDbIndex::Open(folder_ + "/ledgersData/chains/index");
-  if (!index) return std::unexpected(index.error());
-  discarded_index_ = (*index)->discarded();
-  index_ = std::move(*index);
+  GRAPEVINE_ASSIGN(auto&& index, LevelDbIndex::Open(folder_ + "/ledgersData/chains/index"));
+  discarded_index_ = index->discarded();
+  index_ = std::move(index);
   return FinishRemovals();
 }
 
@@ -122,9 +121,8 @@ void DataFolder::MoveStates() {
 
 // What a crash has left of joining by a snapshot.
 Result<void> DataFolder::RemoveDrafts() {
-  const auto names = files_.List(chains_folder());
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  GRAPEVINE_ASSIGN(const auto& names, files_.List(chains_folder()));
+  for (const std::string& name : names) {
     if (!name.ends_with(kDraftEnd)) continue;
     if (const auto removed = RemoveFolder(LedgerFolder(name)); !removed) LeaveOver(removed.error());
   }
@@ -161,9 +159,8 @@ Result<bool> DataFolder::LedgerExists(const std::string& channel) const {
 
 Result<std::unique_ptr<ledger::Ledger>> DataFolder::OpenLedger(base::Environment environment,
                                                                const std::string& channel, ledger::ChainStart start) {
-  auto opened = OpenLedger(channel, std::move(start));
-  if (!opened) return std::unexpected(opened.error());
-  return std::make_unique<ledger::Ledger>(std::move(environment), std::move(*opened));
+  GRAPEVINE_ASSIGN(auto&& opened, OpenLedger(channel, std::move(start)));
+  return std::make_unique<ledger::Ledger>(std::move(environment), std::move(opened));
 }
 
 Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, ledger::ChainStart start,
@@ -177,10 +174,9 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
   if (auto removed = FinishRemoval(channel); !removed) {
     return base::Wrap(removed.error(), "the channel was unjoined, but is not deleted yet");
   }
-  const auto exists = LedgerExists(channel);
-  if (!exists) return std::unexpected(exists.error());
-  if (!*exists) {
-    if (auto cleared = ClearPlace(channel); !cleared) return std::unexpected(cleared.error());
+  GRAPEVINE_ASSIGN(const auto& exists, LedgerExists(channel));
+  if (!exists) {
+    GRAPEVINE_TRY(ClearPlace(channel));
   }
   auto opened = ledger::OpenLedger(files_, *index_,
                                    {.folder = LedgerFolder(channel),
@@ -198,24 +194,22 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
     }
   }
   if (!opened) return opened;
-  if (auto checked = DistrustReplacedBlocks(*opened->store); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(DistrustReplacedBlocks(*opened->store));
   return opened;
 }
 
 // The blocks that take the place of lost ones come from the network, with any codes in them.
 Result<void> DataFolder::DistrustReplacedBlocks(const ledger::BlockStore& store) {
-  const auto height = follower::ReadTrustedHeight(store.reader());
-  if (!height) return std::unexpected(height.error());
+  GRAPEVINE_ASSIGN(const auto& height, follower::ReadTrustedHeight(store.reader()));
   const std::string folder = LedgerFolder(store.channel());
-  if (*height > 0) {
+  if (height > 0) {
     // A full disk must not prevent the start. The scrub and each repair try again.
     static_cast<void>(follower::RenewTrustedBlocks(store.reader()));
     return {};
   }
   for (const char* note : {follower::kTrustedCodesNote, follower::kTrustedBlocksNote}) {
-    const auto is_there = Contains(files_, folder, note);
-    if (!is_there) return std::unexpected(is_there.error());
-    if (auto removed = *is_there ? RemoveIfThere(folder, note) : Result<void>(); !removed) return removed;
+    GRAPEVINE_ASSIGN(const auto& is_there, Contains(files_, folder, note));
+    GRAPEVINE_TRY(is_there ? RemoveIfThere(folder, note) : Result<void>());
   }
   return {};
 }
@@ -225,7 +219,7 @@ Result<void> DataFolder::ClearPlace(const std::string& channel) {
   const auto names = files_.List(LedgerFolder(channel));
   if (!names && names.error().code != ErrorCode::kNotFound) return std::unexpected(names.error());
   if (names && !names->empty()) return Fail(ErrorCode::kInvalid, "'{}' exists already", LedgerFolder(channel));
-  if (auto removed = RemoveFolder(ImportFolder(channel)); !removed) return removed;
+  GRAPEVINE_TRY(RemoveFolder(ImportFolder(channel)));
   return ForgetIndex(channel);
 }
 
@@ -251,9 +245,8 @@ std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::stri
 // A ledger that was joined by a later configuration block has no snapshot either, but gets no world state.
 Result<std::optional<follower::SnapshotSource>> DataFolder::FindNeededSnapshot(const std::string& channel) const {
   if (auto snapshot = FindSnapshot(channel)) return snapshot;
-  const auto start = ledger::ReadChainStart(files_, LedgerFolder(channel));
-  if (!start) return std::unexpected(start.error());
-  if (start->first_block == 0) return std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& start, ledger::ReadChainStart(files_, LedgerFolder(channel)));
+  if (start.first_block == 0) return std::nullopt;
   const std::string state_path = states_folder() + "/" + channel;
   const auto state_files = files_.List(state_path);
   if (!state_files && state_files.error().code != ErrorCode::kNotFound) return std::unexpected(state_files.error());
@@ -265,17 +258,16 @@ Result<std::optional<follower::SnapshotSource>> DataFolder::FindNeededSnapshot(c
 }
 
 Result<void> DataFolder::CheckNeededSnapshot(const std::string& channel) const {
-  const auto snapshot = FindNeededSnapshot(channel);
-  if (!snapshot) return std::unexpected(snapshot.error());
-  return *snapshot ? follower::CheckSnapshot(**snapshot) : Result<void>();
+  GRAPEVINE_ASSIGN(const auto& snapshot, FindNeededSnapshot(channel));
+  return snapshot ? follower::CheckSnapshot(*snapshot) : Result<void>();
 }
 
 Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
-  if (auto removed = FinishRemoval(channel); !removed) return removed;
+  GRAPEVINE_TRY(FinishRemoval(channel));
   if (const auto snapshot = LevelDbStateFolder::FindSnapshot(files_, SnapshotFolderOf(folder.path()))) {
-    if (auto checked = RefuseForeignSnapshot(*snapshot, *private_data_); !checked) return checked;
+    GRAPEVINE_TRY(RefuseForeignSnapshot(*snapshot, *private_data_));
   }
-  if (auto cleared = ClearPlace(channel); !cleared) return cleared;
+  GRAPEVINE_TRY(ClearPlace(channel));
   return folder.Finish(LedgerFolder(channel));
 }
 
@@ -285,7 +277,7 @@ Result<void> DataFolder::ForgetIndex(const std::string& channel) {
     base::IndexBatch extent;
     index.SetInfo(extent, {});
     for (auto& [key, value] : extent.changes) value.reset();
-    if (auto written = index.Write(extent, true); !written) return written;
+    GRAPEVINE_TRY(index.Write(extent, true));
   }
   return DeleteKeys(*index_, channel);
 }
@@ -300,7 +292,7 @@ Result<void> DataFolder::DeleteKeys(base::KeyValueIndex& index, const std::strin
     });
     if (!scanned) return scanned;
     if (batch.changes.empty()) return {};
-    if (auto written = index.Write(batch, true); !written) return written;
+    GRAPEVINE_TRY(index.Write(batch, true));
   }
 }
 
@@ -324,13 +316,12 @@ Result<void> DataFolder::UseRules(const std::string& name) {
   if (!name.empty()) {
     auto file = files_.OpenForRead(states_folder() + "/" + kRulesFile);
     if (!file && file.error().code != ErrorCode::kNotFound) return std::unexpected(file.error());
-    const auto rules = file ? (*file)->ReadAt(0, kMaxRulesBytes) : Result<std::string>();
-    if (!rules) return std::unexpected(rules.error());
-    if (*rules == name + "\n") return {};
+    GRAPEVINE_ASSIGN(const auto& rules, file ? (*file)->ReadAt(0, kMaxRulesBytes) : Result<std::string>());
+    if (rules == name + "\n") return {};
   }
-  if (auto removed = RemoveStates(); !removed) return removed;
+  GRAPEVINE_TRY(RemoveStates());
   if (name.empty()) return {};
-  if (auto made = files_.MakeFolder(states_folder()); !made) return made;
+  GRAPEVINE_TRY(files_.MakeFolder(states_folder()));
   return ledger::WriteFileOnce(files_, states_folder(), kRulesFile, name + "\n");
 }
 
@@ -349,9 +340,9 @@ Result<void> DataFolder::RemoveStates() {
   }
   if (std::ranges::binary_search(*names, kRulesFile)) {
     for (const std::string& name : *names) {
-      if (auto noted = IsChannelName(name) ? RevisitPrivateData(name) : Result<void>(); !noted) return noted;
+      GRAPEVINE_TRY(IsChannelName(name) ? RevisitPrivateData(name) : Result<void>());
     }
-    if (auto removed = files_.Remove(states_folder() + "/" + kRulesFile); !removed) return removed;
+    GRAPEVINE_TRY(files_.Remove(states_folder() + "/" + kRulesFile));
   }
   for (const std::string& name : *names) {
     std::string path = states_folder() + "/" + name;
@@ -390,11 +381,10 @@ Result<std::uint64_t> DataFolder::ReadIncarnation() const {
   auto file = files_.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return 0;
   if (!file) return std::unexpected(file.error());
-  const auto text = (*file)->ReadAt(0, kMaxIncarnationBytes);
-  if (!text) return std::unexpected(text.error());
+  GRAPEVINE_ASSIGN(const auto& text, (*file)->ReadAt(0, kMaxIncarnationBytes));
   std::uint64_t incarnation = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), incarnation);
-  if (error != std::errc() || std::string_view(end, text->data() + text->size()) != "\n") {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), incarnation);
+  if (error != std::errc() || std::string_view(end, text.data() + text.size()) != "\n") {
     return Fail(ErrorCode::kCorrupt, "'{}' holds no number", path);
   }
   return incarnation;
@@ -409,9 +399,8 @@ Result<std::string> DataFolder::ReadHints(const char* name, std::size_t max_byte
   auto file = files_.OpenForRead(own_folder() + "/" + name);
   if (!file && file.error().code == ErrorCode::kNotFound) return std::string();
   if (!file) return std::unexpected(file.error());
-  const auto text = (*file)->ReadAt(0, max_bytes);
-  if (!text) return std::unexpected(text.error());
-  return std::string(text->data(), text->size());
+  GRAPEVINE_ASSIGN(const auto& text, (*file)->ReadAt(0, max_bytes));
+  return std::string(text.data(), text.size());
 }
 
 Result<std::string> DataFolder::ReadAnnounced() const {

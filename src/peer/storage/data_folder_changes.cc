@@ -38,9 +38,8 @@ constexpr std::size_t kMaxNumberBytes = 20;
 
 // A file may have another name in a backup, or in a Fabric peer's folder (linked_blocks.h), which must keep it whole.
 Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
-  const auto is_plain = ledger::FileExists(files, path);
-  if (!is_plain) return std::unexpected(is_plain.error());
-  if (!*is_plain) return {};
+  GRAPEVINE_ASSIGN(const auto& is_plain, ledger::FileExists(files, path));
+  if (!is_plain) return {};
   std::error_code error;
   return std::filesystem::hard_link_count(path, error) == 1 ? Result<void>() : CopyFile(files, path, path);
 }
@@ -49,26 +48,22 @@ Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
 Result<void> ShortenBlockFile(base::FileSystem& files, const std::filesystem::path& path, std::uint64_t size) {
   if (size > 0 && !files.OpenForRead(path)) {
     const auto sealed = ledger::OpenBlockFile(files, path);
-    const auto kept = sealed ? (*sealed)->ReadAt(0, size) : std::unexpected(sealed.error());
-    if (!kept) return std::unexpected(kept.error());
-    if (auto written = ledger::WriteFileOnce(files, path.parent_path(), path.filename(), *kept); !written)
-      return written;
+    GRAPEVINE_ASSIGN(const auto& kept, sealed ? (*sealed)->ReadAt(0, size) : std::unexpected(sealed.error()));
+    GRAPEVINE_TRY(ledger::WriteFileOnce(files, path.parent_path(), path.filename(), kept));
   }
-  const auto file = files.OpenForAppend(path);
-  if (!file) return std::unexpected(file.error());
-  auto done = (*file)->Truncate(size);
-  if (done) done = (*file)->Sync();
+  GRAPEVINE_ASSIGN(const auto& file, files.OpenForAppend(path));
+  auto done = file->Truncate(size);
+  if (done) done = file->Sync();
   return done ? ledger::RemoveFileIfPresent(files, path.string() + ledger::kSealedEnd) : done;
 }
 
 // Returns where the block after `number` begins, which has no entry if it is damaged.
 Result<ledger::RecordLocation> FindEndOfBlock(const ledger::BlockIndex& index, std::uint64_t number) {
   if (const auto next = index.FindBlock(number + 1); next && *next) return **next;
-  const auto entry = index.FindEntry(number);
-  if (!entry) return std::unexpected(entry.error());
-  if (!*entry || !(*entry)->checksum) return Fail(ErrorCode::kCorrupt, "block {} is not in the index", number + 1);
-  ledger::RecordLocation end = (*entry)->location;
-  end.offset += ledger::VarintSize((*entry)->body_bytes) + (*entry)->body_bytes;
+  GRAPEVINE_ASSIGN(const auto& entry, index.FindEntry(number));
+  if (!entry || !entry->checksum) return Fail(ErrorCode::kCorrupt, "block {} is not in the index", number + 1);
+  ledger::RecordLocation end = entry->location;
+  end.offset += ledger::VarintSize(entry->body_bytes) + entry->body_bytes;
   return end;
 }
 
@@ -99,14 +94,12 @@ std::uint64_t HeightOfStoredState(follower::StateFolder& folder) {
 // The blocks that stay after a rollback are still the Fabric peer's. Each opening of the ledger has checked the note,
 // whose block may now lie behind damage.
 Result<void> TrustOnlyUpTo(const ledger::BlockReader& blocks, std::uint64_t last_block) {
-  const auto note = blocks.ReadNote(follower::kTrustedBlocksNote);
-  if (!note) return std::unexpected(note.error());
-  const auto height = base::ParseNumber<std::uint64_t>(base::ByteView(*note).substr(0, note->find(' ')));
+  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(follower::kTrustedBlocksNote));
+  const auto height = base::ParseNumber<std::uint64_t>(base::ByteView(note).substr(0, note.find(' ')));
   if (height.value_or(0) <= last_block + 1) return {};
   const auto last = blocks.Read(last_block);
-  const auto view = last ? ledger::ParseBlock(*last) : std::unexpected(last.error());
-  if (!view) return std::unexpected(view.error());
-  return blocks.WriteNote(follower::kTrustedBlocksNote, follower::DescribeTrustedBlocks(*view));
+  GRAPEVINE_ASSIGN(const auto& view, last ? ledger::ParseBlock(*last) : std::unexpected(last.error()));
+  return blocks.WriteNote(follower::kTrustedBlocksNote, follower::DescribeTrustedBlocks(view));
 }
 
 }  // namespace
@@ -165,9 +158,8 @@ Result<std::uint64_t> DataFolder::ResetHeight(const std::string& channel) const 
   auto file = files_.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return 0;
   if (!file) return std::unexpected(file.error());
-  const auto text = (*file)->ReadAt(0, kMaxNumberBytes);
-  if (!text) return std::unexpected(text.error());
-  if (const auto height = base::ParseNumber<std::uint64_t>(*text)) return *height;
+  GRAPEVINE_ASSIGN(const auto& text, (*file)->ReadAt(0, kMaxNumberBytes));
+  if (const auto height = base::ParseNumber<std::uint64_t>(text)) return *height;
   return Fail(ErrorCode::kCorrupt, "'{}' holds no number: remove it", path);
 }
 
@@ -179,11 +171,10 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   if (!IsChannelName(channel) || !HasLedger(channel)) {
     return Fail(ErrorCode::kNotFound, "ledgerID [{}] does not exist", channel);
   }
-  const auto blocks = MeasureLedger(files_, *this, channel);
-  if (!blocks) return std::unexpected(blocks.error());
-  if (last_block < blocks->first) {
+  GRAPEVINE_ASSIGN(const auto& blocks, MeasureLedger(files_, *this, channel));
+  if (last_block < blocks.first) {
     return Fail(ErrorCode::kInvalid, "block {} is not here: the ledger began with a snapshot, its first block is {}",
-                last_block, blocks->first);
+                last_block, blocks.first);
   }
   if (const auto snapshot = FindSnapshot(channel)) {
     const auto info = follower::ReadSnapshotInfo(*snapshot);
@@ -192,14 +183,14 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
                   last_block, info->last_block);
     }
   }
-  if (last_block + 1 >= blocks->end) {
+  if (last_block + 1 >= blocks.end) {
     return Fail(ErrorCode::kInvalid, "target block number [{}] should be less than the biggest block number [{}]",
-                last_block, blocks->end - 1);
+                last_block, blocks.end - 1);
   }
   const ledger::BlockReader reader(files_, *index_,
                                    {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
   auto sound = CheckNeededSnapshot(channel);
-  if (sound) sound = follower::CheckRebuild(std::nullopt, reader, blocks->first, last_block + 1);
+  if (sound) sound = follower::CheckRebuild(std::nullopt, reader, blocks.first, last_block + 1);
   if (const ledger::DamagedBlocks& damaged = reader.sharing().damaged; damaged.count() > 0) {
     return Fail(ErrorCode::kCorrupt,
                 "channel '{}' is not rolled back, because block {} is damaged or unreadable: choose an earlier one, or "
@@ -207,12 +198,11 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
                 channel, damaged.lowest());
   }
   if (!sound) return base::Wrap(sound.error(), "channel '{}' is not rolled back", channel);
-  if (auto noted = RevisitPrivateData(channel); !noted) return noted;
-  const auto before = ResetHeight(channel);
-  if (!before) return std::unexpected(before.error());
-  const std::uint64_t validated = blocks->is_damaged ? HeightOfStoredState(state(channel)) : 0;
+  GRAPEVINE_TRY(RevisitPrivateData(channel));
+  GRAPEVINE_ASSIGN(const auto& before, ResetHeight(channel));
+  const std::uint64_t validated = blocks.is_damaged ? HeightOfStoredState(state(channel)) : 0;
   auto done = ledger::WriteFileOnce(files_, LedgerFolder(channel), kResetHeightFile,
-                                    fmt::format("{}", std::max({blocks->end, validated, *before})));
+                                    fmt::format("{}", std::max({blocks.end, validated, before})));
   if (done) done = TrustOnlyUpTo(reader, last_block);
   if (done) done = state(channel).Remove();
   return done ? CutBlocks(channel, last_block) : done;
@@ -223,34 +213,30 @@ Result<void> DataFolder::CutBlocks(const std::string& channel, std::uint64_t las
   const auto cut = FindEndOfBlock(block_index(channel), last_block);
   if (!cut) return base::Wrap(cut.error(), "channel '{}'", channel);
   const std::string folder = LedgerFolder(channel);
-  auto numbers = ledger::ListPresentBlockFiles(files_, folder);
-  if (!numbers) return std::unexpected(numbers.error());
-  if (auto own = MakeOwn(files_, ledger::BlockFilePath(folder, cut->file)); !own) return own;
-  if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
-  for (; !numbers->empty() && numbers->back() > cut->file; numbers->pop_back()) {
-    auto removed = ledger::RemoveBlockFile(files_, ledger::BlockFilePath(folder, numbers->back()));
-    if (!removed) return removed;
+  GRAPEVINE_ASSIGN(auto&& numbers, ledger::ListPresentBlockFiles(files_, folder));
+  GRAPEVINE_TRY(MakeOwn(files_, ledger::BlockFilePath(folder, cut->file)));
+  GRAPEVINE_TRY(ForgetIndex(channel));
+  for (; !numbers.empty() && numbers.back() > cut->file; numbers.pop_back()) {
+    GRAPEVINE_TRY(ledger::RemoveBlockFile(files_, ledger::BlockFilePath(folder, numbers.back())));
   }
   const auto shortened = ShortenBlockFile(files_, ledger::BlockFilePath(folder, cut->file), cut->offset);
   return shortened ? files_.SyncFolder(folder) : shortened;
 }
 
 Result<void> DataFolder::Reset() {
-  const auto channels = Ledgers();
-  if (!channels) return std::unexpected(channels.error());
+  GRAPEVINE_ASSIGN(const auto& channels, Ledgers());
   std::vector<std::string> begun_by_snapshot;
-  std::ranges::copy_if(*channels, std::back_inserter(begun_by_snapshot),
+  std::ranges::copy_if(channels, std::back_inserter(begun_by_snapshot),
                        [this](const std::string& channel) { return FindSnapshot(channel).has_value(); });
   if (!begun_by_snapshot.empty()) {
     return Fail(ErrorCode::kInvalid,
                 "cannot reset channels because the peer contains channel(s) [{}] that were bootstrapped from snapshot",
                 fmt::join(begun_by_snapshot, " "));
   }
-  for (const std::string& channel : *channels) {
-    const auto blocks = MeasureLedger(files_, *this, channel);
-    if (!blocks) return std::unexpected(blocks.error());
-    if (blocks->end <= blocks->first + 1) continue;
-    if (auto done = RollBack(channel, blocks->first); !done) return done;
+  for (const std::string& channel : channels) {
+    GRAPEVINE_ASSIGN(const auto& blocks, MeasureLedger(files_, *this, channel));
+    if (blocks.end <= blocks.first + 1) continue;
+    GRAPEVINE_TRY(RollBack(channel, blocks.first));
   }
   return {};
 }
@@ -271,8 +257,8 @@ Result<void> DataFolder::Remove(const std::string& channel) {
     return Fail(ErrorCode::kNotFound, "unjoin channel [{0}]: cannot update ledger status, ledger [{0}] does not exist",
                 channel);
   }
-  if (auto made = files_.MakeFolder(removals_folder()); !made) return made;
-  if (auto marked = ledger::WriteFileOnce(files_, removals_folder(), channel, ""); !marked) return marked;
+  GRAPEVINE_TRY(files_.MakeFolder(removals_folder()));
+  GRAPEVINE_TRY(ledger::WriteFileOnce(files_, removals_folder(), channel, ""));
   const auto removed = FinishRemoval(channel);
   return removed ? RemoveDamagedValues(channel) : removed;
 }
@@ -281,9 +267,8 @@ Result<void> DataFolder::Remove(const std::string& channel) {
 Result<void> DataFolder::RemoveDamagedValues(const std::string& channel) {
   const std::string aside = private_data_->set_aside_folder();
   if (!IsTaken(aside)) return {};
-  const auto others = Ledgers();
-  if (!others) return std::unexpected(others.error());
-  if (others->empty()) return RemoveFolder(aside);
+  GRAPEVINE_ASSIGN(const auto& others, Ledgers());
+  if (others.empty()) return RemoveFolder(aside);
   return Fail(
       ErrorCode::kCorrupt,
       "channel [{}] is unjoined, but the damaged files in '{}' may still have its private values: remove that "
@@ -322,8 +307,8 @@ Result<void> DataFolder::FinishRemoval(const std::string& channel) {
 }
 
 Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
-  if (auto opened = private_data_->OpenExisting(); !opened) return std::unexpected(opened.error());
-  if (auto deleted = DeleteKeys(*private_data_, channel); !deleted) return deleted;
+  GRAPEVINE_TRY(private_data_->OpenExisting());
+  GRAPEVINE_TRY(DeleteKeys(*private_data_, channel));
   return private_data_->Compact(channel + '\0', channel + '\1');
 }
 
@@ -332,9 +317,8 @@ Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
 Result<void> DataFolder::RevisitPrivateData(const std::string& channel) {
   std::uint64_t first = 0;
   if (const auto snapshot = FindSnapshot(channel)) {
-    const auto info = follower::ReadSnapshotInfo(*snapshot);
-    if (!info) return std::unexpected(info.error());
-    first = info->last_block + 1;
+    GRAPEVINE_ASSIGN(const auto& info, follower::ReadSnapshotInfo(*snapshot));
+    first = info.last_block + 1;
   }
   privatedata::CommittedStore store(*private_data_, channel);
   const auto noted = privatedata::RevisitBlocks(store, first);
@@ -343,18 +327,17 @@ Result<void> DataFolder::RevisitPrivateData(const std::string& channel) {
 }
 
 Result<void> DataFolder::RemoveDatabases() {
-  const auto channels = Ledgers();
-  if (!channels) return std::unexpected(channels.error());
-  for (const std::string& channel : *channels) {
+  GRAPEVINE_ASSIGN(const auto& channels, Ledgers());
+  for (const std::string& channel : channels) {
     auto sound = CheckNeededSnapshot(channel);
     if (sound) sound = follower::CheckIndexRebuild(files_, LedgerFolder(channel), block_index(channel));
     if (!sound)
       return base::Wrap(sound.error(), "nothing is removed, because channel '{}' could not be rebuilt", channel);
   }
-  for (const std::string& channel : *channels) {
-    if (auto noted = RevisitPrivateData(channel); !noted) return noted;
-    if (auto removed = state(channel).Remove(); !removed) return removed;
-    if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
+  for (const std::string& channel : channels) {
+    GRAPEVINE_TRY(RevisitPrivateData(channel));
+    GRAPEVINE_TRY(state(channel).Remove());
+    GRAPEVINE_TRY(ForgetIndex(channel));
   }
   return {};
 }

@@ -11,25 +11,23 @@
 namespace grapevine::runtime {
 
 base::Result<void> RefuseForeignSnapshot(const follower::SnapshotSource& snapshot, base::KeyValueIndex& private_data) {
-  const auto info = follower::ReadSnapshotInfo(snapshot);
-  if (!info) return std::unexpected(info.error());
+  GRAPEVINE_ASSIGN(const auto& info, follower::ReadSnapshotInfo(snapshot));
   // The snapshot may be that of sets which an earlier mistake has hidden.
-  if (privatedata::EarlierSets(private_data, info->channel).FindBlock(0).value_or(std::nullopt)) return {};
+  if (privatedata::EarlierSets(private_data, info.channel).FindBlock(0).value_or(std::nullopt)) return {};
   // An unreadable store does not prevent the join, which destroys nothing.
-  const auto samples = privatedata::CommittedReader(private_data, info->channel).ListSamples(info->last_block + 1);
+  const auto samples = privatedata::CommittedReader(private_data, info.channel).ListSamples(info.last_block + 1);
   if (!samples || samples->empty()) return {};
-  auto ids = follower::SnapshotFileReader::Open(snapshot, std::string(follower::kTransactionIdsPair) + ".data");
-  if (!ids) return std::unexpected(ids.error());
-  for (auto more = ids->HasMore(); !more || *more; more = ids->HasMore()) {
+  GRAPEVINE_ASSIGN(auto&& ids,
+                   follower::SnapshotFileReader::Open(snapshot, std::string(follower::kTransactionIdsPair) + ".data"));
+  for (auto more = ids.HasMore(); !more || *more; more = ids.HasMore()) {
     if (!more) return std::unexpected(more.error());
-    const auto id = ids->ReadBytes();
-    if (!id) return std::unexpected(id.error());
-    if (std::ranges::count(*samples, *id) > 0) return {};
+    GRAPEVINE_ASSIGN(const auto& id, ids.ReadBytes());
+    if (std::ranges::count(*samples, id) > 0) return {};
   }
   return base::Fail(base::ErrorCode::kInvalid,
                     "the peer has private data of this channel from another network than the snapshot's: use the "
                     "right snapshot, or stop the peer and delete that data with `grapevine node unjoin -c {}`",
-                    info->channel);
+                    info.channel);
 }
 
 }  // namespace grapevine::runtime

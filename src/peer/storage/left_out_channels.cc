@@ -16,18 +16,17 @@ std::string LeftOutFileOf(const std::string& channel) { return channel + std::st
 }  // namespace
 
 Result<void> LeftOutRecords::Record(const Reasons& channels) {
-  const auto before = ReadAll();
-  if (!before) return std::unexpected(before.error());
-  for (const auto& [channel, reason] : *before) {
+  GRAPEVINE_ASSIGN(const auto& before, ReadAll());
+  for (const auto& [channel, reason] : before) {
     if (channels.contains(channel)) continue;
-    if (auto removed = files_.Remove(folder_ + "/" + LeftOutFileOf(channel)); !removed) return removed;
-    if (auto synced = files_.SyncFolder(folder_); !synced) return synced;
+    GRAPEVINE_TRY(files_.Remove(folder_ + "/" + LeftOutFileOf(channel)));
+    GRAPEVINE_TRY(files_.SyncFolder(folder_));
   }
   for (const auto& [channel, reason] : channels) {
-    const auto known = before->find(channel);
-    if (known != before->end() && (known->second.empty() || known->second == reason)) continue;
-    if (auto made = files_.MakeFolder(folder_); !made) return made;
-    if (auto written = ledger::WriteFileOnce(files_, folder_, LeftOutFileOf(channel), reason); !written) return written;
+    const auto known = before.find(channel);
+    if (known != before.end() && (known->second.empty() || known->second == reason)) continue;
+    GRAPEVINE_TRY(files_.MakeFolder(folder_));
+    GRAPEVINE_TRY(ledger::WriteFileOnce(files_, folder_, LeftOutFileOf(channel), reason));
   }
   return {};
 }
@@ -43,9 +42,8 @@ Result<void> LeftOutRecords::Dismiss(const std::string& channel) {
 }
 
 Result<bool> LeftOutRecords::IsDismissed(const std::string& channel) const {
-  const auto channels = ReadAll();
-  if (!channels) return std::unexpected(channels.error());
-  return channels->contains(channel) && channels->at(channel).empty();
+  GRAPEVINE_ASSIGN(const auto& channels, ReadAll());
+  return channels.contains(channel) && channels.at(channel).empty();
 }
 
 Result<LeftOutRecords::Reasons> LeftOutRecords::ReadAll() const {
@@ -55,13 +53,10 @@ Result<LeftOutRecords::Reasons> LeftOutRecords::ReadAll() const {
   Reasons channels;
   for (const std::string& name : *names) {
     if (!name.ends_with(kLeftOutSuffix)) continue;
-    const auto file = files_.OpenForRead(folder_ + "/" + name);
-    if (!file) return std::unexpected(file.error());
-    const auto size = (*file)->Size();
-    if (!size) return std::unexpected(size.error());
-    const auto reason = (*file)->ReadAt(0, *size);
-    if (!reason) return std::unexpected(reason.error());
-    channels[name.substr(0, name.size() - kLeftOutSuffix.size())] = base::ByteView(*reason);
+    GRAPEVINE_ASSIGN(const auto& file, files_.OpenForRead(folder_ + "/" + name));
+    GRAPEVINE_ASSIGN(const auto& size, file->Size());
+    GRAPEVINE_ASSIGN(const auto& reason, file->ReadAt(0, size));
+    channels[name.substr(0, name.size() - kLeftOutSuffix.size())] = base::ByteView(reason);
   }
   return channels;
 }

@@ -18,12 +18,11 @@ constexpr const char* kRemoved = "_removed";
 }  // namespace
 
 Result<std::unique_ptr<base::KeyValueIndex>> LevelDbStateFolder::Open() {
-  if (auto made = files_.MakeFolder(parent_); !made) return std::unexpected(made.error());
-  if (auto removed = RemoveRest(); !removed) return std::unexpected(removed.error());
-  auto index = LevelDbIndex::Open(folder_, LevelDbIndex::Damage::kReport);
-  if (!index) return std::unexpected(index.error());
-  (*index)->ReportErrorsTo(report_);
-  return std::move(*index);
+  GRAPEVINE_TRY(files_.MakeFolder(parent_));
+  GRAPEVINE_TRY(RemoveRest());
+  GRAPEVINE_ASSIGN(auto&& index, LevelDbIndex::Open(folder_, LevelDbIndex::Damage::kReport));
+  index->ReportErrorsTo(report_);
+  return std::move(index);
 }
 
 std::optional<follower::SnapshotSource> LevelDbStateFolder::FindSnapshot(base::FileSystem& files,
@@ -34,11 +33,11 @@ std::optional<follower::SnapshotSource> LevelDbStateFolder::FindSnapshot(base::F
 }
 
 Result<void> LevelDbStateFolder::Remove() {
-  if (auto removed = RemoveRest(); !removed) return removed;
+  GRAPEVINE_TRY(RemoveRest());
   if (auto renamed = files_.Rename(folder_, folder_ + kRemoved); !renamed) {
     return renamed.error().code == ErrorCode::kNotFound ? Result<void>() : renamed;
   }
-  if (auto synced = files_.SyncFolder(parent_); !synced) return synced;
+  GRAPEVINE_TRY(files_.SyncFolder(parent_));
   return RemoveRest();
 }
 

@@ -24,9 +24,8 @@ Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string
                       name);
   }
   const bool joins_by_block = start.first_block > 0;
-  auto ledger = data.OpenLedger(name, std::move(start), stop_asked);
-  if (!ledger) return std::unexpected(ledger.error());
-  StoredChannel stored{.ledger = std::move(*ledger), .snapshot_config = {}};
+  GRAPEVINE_ASSIGN(auto&& ledger, data.OpenLedger(name, std::move(start), stop_asked));
+  StoredChannel stored{.ledger = std::move(ledger), .snapshot_config = {}};
   if (stored.ledger.config_block) {
     auto check = [newest = stored.ledger.config_block->block, snapshot = data.FindSnapshot(name)](
                      const ledger::BlockStore& store) { return follower::CheckStoredConfigs(store, newest, snapshot); };
@@ -37,9 +36,8 @@ Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string
     return stored;
   }
   // A join may find the world state of an earlier ledger.
-  const auto snapshot = joins_by_block ? data.FindSnapshot(name) : data.FindNeededSnapshot(name);
-  if (!snapshot) return std::unexpected(snapshot.error());
-  if (*snapshot) stored.snapshot_config = follower::ReadSnapshotConfig(**snapshot, name);
+  GRAPEVINE_ASSIGN(const auto& snapshot, joins_by_block ? data.FindSnapshot(name) : data.FindNeededSnapshot(name));
+  if (snapshot) stored.snapshot_config = follower::ReadSnapshotConfig(*snapshot, name);
   return stored;
 }
 

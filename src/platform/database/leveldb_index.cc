@@ -85,7 +85,7 @@ Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& fold
       (damage == Damage::kDiscard || damage == Damage::kRepair)) {
     index->discarded_ = opened.error().message;
     if (damage == Damage::kDiscard) {
-      if (auto removed = index->DestroyDatabase(); !removed) return std::unexpected(removed.error());
+      GRAPEVINE_TRY(index->DestroyDatabase());
     } else if (const leveldb::Status repaired = leveldb::RepairDB(folder, {}); !repaired.ok()) {
       return index->Refused("repair", repaired);
     }
@@ -258,7 +258,7 @@ Result<void> LevelDbIndex::WriteEach(const base::IndexChanges& changes, bool syn
   std::shared_lock lock(mutex_);
   if (write_failed_) {
     lock.unlock();
-    if (auto opened = OpenAfterFailure(); !opened) return opened;
+    GRAPEVINE_TRY(OpenAfterFailure());
     lock.lock();
     if (database_ == nullptr) return Closed(folder_);
   }
@@ -297,7 +297,7 @@ Result<void> LevelDbIndex::Erase(base::ByteView first, base::ByteView end) {
   const leveldb::Slice from = ToSlice(first);
   const leveldb::Slice to = ToSlice(end);
   for (int pass = 0; pass < 2; ++pass) {
-    if (auto written = Write(span, false); !written) return written;
+    GRAPEVINE_TRY(Write(span, false));
     const std::shared_lock lock(mutex_);
     if (database_ == nullptr) return Closed(folder_);
     const LevelDbEnvironment::Unhindered unhindered(*environment_);

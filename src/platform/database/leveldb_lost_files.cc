@@ -33,9 +33,8 @@ Result<std::uint64_t> FindLastLogBeforeGap(const std::map<std::uint64_t, std::st
   constexpr std::size_t kCountBytes = 4;
   if (!logs.contains(end.log) || logs.size() == 1) return end.log;
   for (const auto& [number, path] : logs) {
-    const auto content = ReadFile(path, "the log");
-    if (!content) return std::unexpected(content.error());
-    const ParsedLog parsed = ParseLog(*content);
+    GRAPEVINE_ASSIGN(const auto& content, ReadFile(path, "the log"));
+    const ParsedLog parsed = ParseLog(content);
     for (const ParsedLog::Record& record : parsed.records) {
       const base::ByteView batch = record.content;
       if (batch.size() < kSequenceBytes + kCountBytes) continue;
@@ -50,31 +49,28 @@ Result<std::uint64_t> FindLastLogBeforeGap(const std::map<std::uint64_t, std::st
 }  // namespace
 
 Result<void> RequireCurrentFile(const std::string& folder) {
-  const auto names = PosixFileSystem().List(folder);
-  if (!names) return std::unexpected(names.error());
+  GRAPEVINE_ASSIGN(const auto& names, PosixFileSystem().List(folder));
   const auto has_content = [&](const std::string& name) {
     std::error_code error;  // The size is not 0 then.
     return name.ends_with(".ldb") || name.ends_with(".sst") ||
            (name.ends_with(".log") && std::filesystem::file_size(folder + "/" + name, error) != 0);
   };
-  if (std::ranges::count(*names, "CURRENT") > 0 || std::ranges::none_of(*names, has_content)) return {};
+  if (std::ranges::count(names, "CURRENT") > 0 || std::ranges::none_of(names, has_content)) return {};
   return base::Fail(ErrorCode::kCorrupt, "the file CURRENT is missing");
 }
 
 Result<void> RemoveLogsAfterGap(const std::string& folder) {
   PosixFileSystem files;
   const auto end = ReadEndOfTables(folder);
-  const auto names = end ? files.List(folder) : std::unexpected(end.error());
-  if (!names) return std::unexpected(names.error());
+  GRAPEVINE_ASSIGN(const auto& names, end ? files.List(folder) : std::unexpected(end.error()));
   std::map<std::uint64_t, std::string> logs;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     const auto number = base::ParseNumber<std::uint64_t>(base::ByteView(name).substr(0, name.find('.')));
     if (number && *number >= end->log && name.ends_with(".log")) logs[*number] = folder + "/" + name;
   }
-  const auto last = FindLastLogBeforeGap(logs, *end);
-  if (!last) return std::unexpected(last.error());
+  GRAPEVINE_ASSIGN(const auto& last, FindLastLogBeforeGap(logs, *end));
   Result<void> done;
-  for (auto log = logs.upper_bound(*last); done && log != logs.end(); ++log) {
+  for (auto log = logs.upper_bound(last); done && log != logs.end(); ++log) {
     done = files.Remove(log->second);
     if (done) done = files.SyncFolder(folder);
   }

@@ -40,31 +40,29 @@ bool WasLevelDbRepaired(const std::string& folder) {
 }
 
 Result<void> Copy(const std::string& from, const std::string& to, const std::stop_token& stop) {
-  const auto source = LevelDbIndex::Open(from, LevelDbIndex::Damage::kRepair);
-  if (!source) return std::unexpected(source.error());
-  const auto target = RocksDbIndex::Open(to);
-  if (!target) return std::unexpected(target.error());
+  GRAPEVINE_ASSIGN(const auto& source, LevelDbIndex::Open(from, LevelDbIndex::Damage::kRepair));
+  GRAPEVINE_ASSIGN(const auto& target, RocksDbIndex::Open(to));
   base::IndexBatch batch;
   std::size_t bytes = 0;
   Result<void> written;
-  const auto scanned = (*source)->Scan({}, [&](base::ByteView key, base::ByteView value) {
+  const auto scanned = source->Scan({}, [&](base::ByteView key, base::ByteView value) {
     batch.Put(std::string(key), std::string(value));
     bytes += key.size() + value.size();
     if (bytes < kMaxBatchBytes) return true;
     bytes = 0;
-    written = (*target)->Write(std::exchange(batch, {}), false);
+    written = target->Write(std::exchange(batch, {}), false);
     if (stop.stop_requested()) {
       written = base::Fail(base::ErrorCode::kUnavailable, "the move of private data goes on with the next start");
     }
     return written.has_value();
   });
   if (!scanned) return scanned;
-  if (!(*source)->discarded().empty() || WasLevelDbRepaired(from)) batch.Put(std::string(base::kDamageMark), "LevelDB");
-  return written ? (*target)->Write(batch, true) : written;
+  if (!source->discarded().empty() || WasLevelDbRepaired(from)) batch.Put(std::string(base::kDamageMark), "LevelDB");
+  return written ? target->Write(batch, true) : written;
 }
 
 Result<void> RetireLevelDb(const std::string& earlier, const std::string& folder) {
-  if (auto synced = PosixFileSystem().SyncFolder(folder + "/.."); !synced) return synced;
+  GRAPEVINE_TRY(PosixFileSystem().SyncFolder(folder + "/.."));
   return WasLevelDbRepaired(earlier) ? SetAside(earlier, folder) : RemoveFolder(earlier);
 }
 

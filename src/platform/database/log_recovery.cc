@@ -57,39 +57,36 @@ std::uint64_t NumberOfManifest(base::ByteView name) {
 // A library that finds no CURRENT would make a new database, remove the tables and keep what the logs have.
 // Only RocksDB's databases have a number `synced`.
 Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder, std::optional<std::uint64_t> synced = std::nullopt) {
-  const auto names = PosixFileSystem().List(folder);
-  if (!names) return std::unexpected(names.error());
+  GRAPEVINE_ASSIGN(const auto& names, PosixFileSystem().List(folder));
   const auto current = ReadDatabaseFile(folder + "/CURRENT");
   if (!current && current.error().code != ErrorCode::kNotFound) return std::unexpected(current.error());
   DatabaseLogs database;
   bool has_content = false;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     const auto number = base::ParseNumber<std::uint64_t>(base::ByteView(name).substr(0, name.find('.')));
     const bool is_log = number && name.ends_with(".log");
     has_content = has_content || name.ends_with(".ldb") || name.ends_with(".sst");
     if (!is_log && name + "\n" != current.value_or("")) continue;
-    const auto content = ReadDatabaseFile(folder + "/" + name);
-    if (!content) return std::unexpected(content.error());
-    has_content = has_content || !content->empty();
+    GRAPEVINE_ASSIGN(const auto& content, ReadDatabaseFile(folder + "/" + name));
+    has_content = has_content || !content.empty();
     // Assigning a braced list to the conditional expression itself corrupts the heap with g++ 12.
     NamedLog& log = is_log ? database.logs[*number] : database.manifest;
-    ParsedLog parsed = is_log && synced ? ParseBatchLog(*content, *synced) : ParseLog(*content);
+    ParsedLog parsed = is_log && synced ? ParseBatchLog(content, *synced) : ParseLog(content);
     log = NamedLog{std::move(parsed), name};
   }
   if (database.manifest.name.empty() && (current || has_content)) {
     return Fail(ErrorCode::kCorrupt, "the file CURRENT names no manifest");
   }
-  database.has_newer_manifest = std::ranges::any_of(*names, [&](const std::string& name) {
+  database.has_newer_manifest = std::ranges::any_of(names, [&](const std::string& name) {
     return NumberOfManifest(name) > NumberOfManifest(database.manifest.name);
   });
   return database;
 }
 
 Result<void> CutLog(const std::string& path, std::size_t size) {
-  const auto file = PosixFileSystem().OpenForAppend(path);
-  if (!file) return std::unexpected(file.error());
-  auto cut = (*file)->Truncate(size);
-  return cut ? (*file)->Sync() : cut;
+  GRAPEVINE_ASSIGN(const auto& file, PosixFileSystem().OpenForAppend(path));
+  auto cut = file->Truncate(size);
+  return cut ? file->Sync() : cut;
 }
 
 // LevelDB removes a log only after the record that replaces it by a table is durable. So the last record may be dropped
@@ -170,9 +167,8 @@ Result<void> MakeDatabaseFolder(const std::string& folder) {
 }
 
 Result<bool> HasBadLogRecord(const std::string& folder) {
-  const auto database = ReadDatabaseLogs(folder);
-  if (!database) return std::unexpected(database.error());
-  return std::ranges::any_of(database->logs, [](const auto& log) { return log.second.is_damaged(); });
+  GRAPEVINE_ASSIGN(const auto& database, ReadDatabaseLogs(folder));
+  return std::ranges::any_of(database.logs, [](const auto& log) { return log.second.is_damaged(); });
 }
 
 bool HasSoundLogs(const std::string& folder, std::uint64_t sequence) {
@@ -188,54 +184,46 @@ bool HasSoundLogs(const std::string& folder, std::uint64_t sequence) {
 }
 
 Result<void> CutLevelDbLogs(const std::string& folder) {
-  const auto database = ReadDatabaseLogs(folder);
-  if (!database) return std::unexpected(database.error());
-  if (const NamedLog& manifest = database->manifest; manifest.is_damaged()) {
-    if (!HasTornManifest(*database)) return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, manifest));
-    if (auto cut = CutLog(folder + "/" + manifest.name, manifest.intact_bytes); !cut) {
-      return std::unexpected(cut.error());
-    }
+  GRAPEVINE_ASSIGN(const auto& database, ReadDatabaseLogs(folder));
+  if (const NamedLog& manifest = database.manifest; manifest.is_damaged()) {
+    if (!HasTornManifest(database)) return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, manifest));
+    GRAPEVINE_TRY(CutLog(folder + "/" + manifest.name, manifest.intact_bytes));
   }
-  const auto first = std::ranges::find_if(database->logs, [](const auto& log) { return log.second.is_damaged(); });
+  const auto first = std::ranges::find_if(database.logs, [](const auto& log) { return log.second.is_damaged(); });
   // The newest log goes first, so that a crash leaves no gap.
-  for (auto log = database->logs.end(); log != first;) {
+  for (auto log = database.logs.end(); log != first;) {
     --log;
-    const auto cut = CutLog(folder + "/" + log->second.name, log == first ? log->second.intact_bytes : 0);
-    if (!cut) return std::unexpected(cut.error());
+    GRAPEVINE_TRY(CutLog(folder + "/" + log->second.name, log == first ? log->second.intact_bytes : 0));
   }
   return {};
 }
 
 Result<std::string> BridgeRocksDbLogs(const std::string& folder, std::uint64_t synced) {
-  auto database = ReadDatabaseLogs(folder, synced);
-  if (!database) return std::unexpected(database.error());
+  GRAPEVINE_ASSIGN(auto&& database, ReadDatabaseLogs(folder, synced));
   // Each change makes a new manifest, which is durable before CURRENT names it. So it is never torn.
-  if (database->manifest.is_damaged())
-    return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, database->manifest));
-  auto marks = FindDamageMarks(*database);
-  if (!marks) return std::unexpected(marks.error());
+  if (database.manifest.is_damaged())
+    return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, database.manifest));
+  GRAPEVINE_ASSIGN(auto&& marks, FindDamageMarks(database));
   // RocksDB would delete the newer tables, which may have the lost changes.
-  if (FindLostLogs(*database, *marks, synced) && database->has_newer_manifest) {
+  if (FindLostLogs(database, marks, synced) && database.has_newer_manifest) {
     return Fail(ErrorCode::kCorrupt, "the file CURRENT names an outdated manifest");
   }
   std::string damage;
   const ParsedLog::Record* next = nullptr;  // It is the first change in the later logs.
-  for (const auto& [number, log] : database->logs | std::views::reverse) {
+  for (const auto& [number, log] : database.logs | std::views::reverse) {
     const bool has_gap = log.has_gap || (log.has_bad_end && next != nullptr);
     if (has_gap || HasLostSyncedEnd(log, synced)) {
-      if (auto kept = SetLogAside(folder, log.name); !kept) return std::unexpected(kept.error());
+      GRAPEVINE_TRY(SetLogAside(folder, log.name));
     }
     if (has_gap) {
       std::string bridged;
       for (const ParsedLog::Record& record : log.records) {
-        if (record.follows_damage) AppendMarkBefore(record.content, *marks, bridged);
+        if (record.follows_damage) AppendMarkBefore(record.content, marks, bridged);
         AppendLogRecord(bridged, record.content);
       }
-      if (log.has_bad_end && next != nullptr) AppendMarkBefore(next->content, *marks, bridged);
+      if (log.has_bad_end && next != nullptr) AppendMarkBefore(next->content, marks, bridged);
       PosixFileSystem files;
-      if (auto done = ledger::WriteFileOnce(files, folder, log.name, bridged); !done) {
-        return std::unexpected(done.error());
-      }
+      GRAPEVINE_TRY(ledger::WriteFileOnce(files, folder, log.name, bridged));
       damage = DescribeLogDamage(folder, log);
     }
     if (const auto first = std::ranges::find_if(log.records, HasChanges); first != log.records.end()) next = &*first;

@@ -28,7 +28,7 @@ Result<RocksDbIndex*> OnDemandIndex::Open(bool create) const {
 Result<RocksDbIndex*> OnDemandIndex::OpenAndRepair() {
   auto index = OpenUnrepaired(false);
   if (!index || *index == nullptr || !(*index)->is_damaged()) return index;
-  if (auto repaired = Repair(**index); !repaired) return std::unexpected(repaired.error());
+  GRAPEVINE_TRY(Repair(**index));
   return index;
 }
 
@@ -76,52 +76,46 @@ Result<std::string> OnDemandIndex::OpenExisting(std::stop_token stop) {
 }
 
 Result<std::string> OnDemandIndex::FindDamage(const std::stop_token& stop) {
-  const auto index = Open(false);
-  if (!index) return std::unexpected(index.error());
-  const auto verified = *index == nullptr ? Result<void>() : (*index)->Verify(stop);
+  GRAPEVINE_ASSIGN(const auto& index, Open(false));
+  const auto verified = index == nullptr ? Result<void>() : index->Verify(stop);
   if (verified) return std::string();
   if (verified.error().code != base::ErrorCode::kCorrupt) return std::unexpected(verified.error());
-  if (const auto repaired = OpenAndRepair(); !repaired) return std::unexpected(repaired.error());
+  GRAPEVINE_TRY(OpenAndRepair());
   return verified.error().message;
 }
 
 std::string OnDemandIndex::set_aside_folder() const { return folder_ + "/" + kSetAsideFolder; }
 
 Result<void> OnDemandIndex::RemoveSetAside(const std::string& mark) {
-  const auto index = Open(false);
-  if (!index) return std::unexpected(index.error());
-  return *index == nullptr ? Result<void>() : (*index)->RemoveSetAside(mark);
+  GRAPEVINE_ASSIGN(const auto& index, Open(false));
+  return index == nullptr ? Result<void>() : index->RemoveSetAside(mark);
 }
 
 Result<std::optional<std::string>> OnDemandIndex::Get(base::ByteView key) const {
-  const auto index = Open(false);
-  if (!index) return std::unexpected(index.error());
-  if (*index == nullptr) return std::nullopt;
-  return (*index)->Get(key);
+  GRAPEVINE_ASSIGN(const auto& index, Open(false));
+  if (index == nullptr) return std::nullopt;
+  return index->Get(key);
 }
 
 Result<void> OnDemandIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                      const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
-  const auto index = Open(false);
-  if (!index) return std::unexpected(index.error());
-  if (*index == nullptr) return {};
-  return (*index)->ScanFrom(prefix, start, visit);
+  GRAPEVINE_ASSIGN(const auto& index, Open(false));
+  if (index == nullptr) return {};
+  return index->ScanFrom(prefix, start, visit);
 }
 
 Result<void> OnDemandIndex::ScanBackward(
     base::ByteView first, base::ByteView end,
     const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
-  const auto index = Open(false);
-  if (!index) return std::unexpected(index.error());
-  if (*index == nullptr) return {};
-  return (*index)->ScanBackward(first, end, visit);
+  GRAPEVINE_ASSIGN(const auto& index, Open(false));
+  if (index == nullptr) return {};
+  return index->ScanBackward(first, end, visit);
 }
 
 Result<void> OnDemandIndex::Compact(base::ByteView first, base::ByteView end) {
-  const auto index = Open(false);
-  if (!index) return std::unexpected(index.error());
-  if (*index == nullptr) return {};
-  return (*index)->Compact(first, end);
+  GRAPEVINE_ASSIGN(const auto& index, Open(false));
+  if (index == nullptr) return {};
+  return index->Compact(first, end);
 }
 
 std::uint64_t OnDemandIndex::EstimateBytes(base::ByteView first, base::ByteView end) const {
@@ -130,9 +124,8 @@ std::uint64_t OnDemandIndex::EstimateBytes(base::ByteView first, base::ByteView 
 }
 
 Result<void> OnDemandIndex::Write(const base::IndexBatch& batch, bool sync) {
-  const auto index = Open(true);
-  if (!index) return std::unexpected(index.error());
-  return (*index)->Write(batch, sync);
+  GRAPEVINE_ASSIGN(const auto& index, Open(true));
+  return index->Write(batch, sync);
 }
 
 }  // namespace grapevine::runtime

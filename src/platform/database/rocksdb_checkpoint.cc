@@ -63,9 +63,8 @@ Result<RocksDbCheckpoint> OpenCheckpointFiles(base::FileSystem& files, const std
     if (!is_table && !name.ends_with(".log") && name != manifest && name != "CURRENT" && name != "IDENTITY") continue;
     auto file = files.OpenForRead(folder + "/" + name);
     if (!file && file.error().code == ErrorCode::kNotFound) continue;
-    const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-    if (!size) return std::unexpected(size.error());
-    checkpoint.files[name] = {std::move(*file), *size, is_table ? StampOfFile(folder + "/" + name) : ""};
+    GRAPEVINE_ASSIGN(const auto& size, file ? (*file)->Size() : std::unexpected(file.error()));
+    checkpoint.files[name] = {std::move(*file), size, is_table ? StampOfFile(folder + "/" + name) : ""};
   }
   // These subfolders mark a repair that is due or unfinished.
   const bool is_whole = std::ranges::none_of(*names, [](const std::string& name) {
@@ -201,12 +200,10 @@ class ReadOnlyRocksDb final : public base::KeyValueIndex {
 // afterwards, all files that it needs have been opened.
 Result<RocksDbCheckpoint> TakeRocksDbCheckpoint(base::FileSystem& files, const std::string& folder) {
   for (int attempt = 0; attempt < kMaxCheckpointAttempts; ++attempt) {
-    const auto before = FindCurrentManifest(files, folder);
-    if (!before) return std::unexpected(before.error());
-    auto checkpoint = OpenCheckpointFiles(files, folder, before->first);
-    const auto after = FindCurrentManifest(files, folder);
-    if (!after) return std::unexpected(after.error());
-    if (*after == *before) return checkpoint;
+    GRAPEVINE_ASSIGN(const auto& before, FindCurrentManifest(files, folder));
+    auto checkpoint = OpenCheckpointFiles(files, folder, before.first);
+    GRAPEVINE_ASSIGN(const auto& after, FindCurrentManifest(files, folder));
+    if (after == before) return checkpoint;
   }
   return Fail(ErrorCode::kUnavailable, "the files of '{}' change faster than they can be opened: try again", folder);
 }
@@ -217,16 +214,14 @@ Result<RocksDbCopy> OpenRocksDbCopy(const std::map<std::string, std::string>& pa
   for (const auto& [name, path] : paths) {
     const bool is_manifest = name.starts_with("MANIFEST");
     if (!is_manifest && !name.ends_with(".log")) continue;
-    const auto content = ReadAllOf(files, path);
-    if (!content) return std::unexpected(content.error());
-    if (const ParsedLog log = ParseLog(*content); log.has_gap || (is_manifest && log.has_bad_end)) {
+    GRAPEVINE_ASSIGN(const auto& content, ReadAllOf(files, path));
+    if (const ParsedLog log = ParseLog(content); log.has_gap || (is_manifest && log.has_bad_end)) {
       return Fail(ErrorCode::kCorrupt, "{} has a bad record at offset {}", name, log.intact_bytes);
     }
   }
   auto index = std::make_unique<ReadOnlyRocksDb>();
-  auto tables = paths.empty() ? std::set<std::string>() : index->Open(paths, synced);
-  if (!tables) return std::unexpected(tables.error());
-  return RocksDbCopy{std::move(index), std::move(*tables)};
+  GRAPEVINE_ASSIGN(auto&& tables, paths.empty() ? std::set<std::string>() : index->Open(paths, synced));
+  return RocksDbCopy{std::move(index), std::move(tables)};
 }
 
 Result<void> CheckRocksDbTable(const std::string& path) {

@@ -234,7 +234,7 @@ void RocksDbIndex::NoteDamage(const std::string& reason) const {
 
 Result<std::unique_ptr<RocksDbIndex>> RocksDbIndex::Open(const std::string& folder) {
   auto index = OpenUnrepaired(folder);
-  if (auto repaired = index ? (*index)->Repair() : Result<void>(); !repaired) return std::unexpected(repaired.error());
+  GRAPEVINE_TRY(index ? (*index)->Repair() : Result<void>());
   return index;
 }
 
@@ -256,16 +256,14 @@ Result<void> RocksDbIndex::Verify(const std::stop_token& stop) {
     return tables;
   };
   const auto is_live = [&](const Table& table) -> Result<bool> {
-    const auto live = list_tables();
-    if (!live) return std::unexpected(live.error());
-    return std::ranges::count(*live, table.relative_filename, &Table::relative_filename) > 0;
+    GRAPEVINE_ASSIGN(const auto& live, list_tables());
+    return std::ranges::count(live, table.relative_filename, &Table::relative_filename) > 0;
   };
-  const auto tables = list_tables();
-  if (!tables) return std::unexpected(tables.error());
+  GRAPEVINE_ASSIGN(const auto& tables, list_tables());
   if (const auto lock = Use(Access::kRead); lock && access_ == Access::kWrite) {
     files_->Check(ReplaceBadLogs(*database_, folder_));  // RocksDB takes no more writes after an error.
   }
-  for (const Table& table : *tables) {
+  for (const Table& table : tables) {
     const std::string path = folder_ + "/" + table.relative_filename;
     const auto checked = stop.stop_requested() ? Result<void>() : CheckRocksDbTable(path);
     if (checked) continue;
@@ -305,7 +303,7 @@ Result<void> RocksDbIndex::Repair(const std::stop_token& stop) {
 }
 
 Result<void> RocksDbIndex::RemoveSetAside(const std::string& mark) {
-  if (auto synced = Write({}, true); !synced) return synced;  // The records that replace the lost ones must be durable.
+  GRAPEVINE_TRY(Write({}, true));  // The records that replace the lost ones must be durable.
   const auto lock = Use(Access::kWrite);
   if (!lock) return std::unexpected(lock.error());
   std::string current;
@@ -347,7 +345,7 @@ RocksDbIndex::~RocksDbIndex() {
 }
 
 Result<void> RocksDbIndex::WithLockedFolder(const std::function<Result<void>()>& change) const {
-  if (auto made = MakeDatabaseFolder(folder_); !made) return made;
+  GRAPEVINE_TRY(MakeDatabaseFolder(folder_));
   rocksdb::FileLock* lock = nullptr;
   const rocksdb::Status locked = LibraryCall(environment_)->LockFile(folder_ + "/LOCK", &lock);
   if (!locked.ok()) return Fail(ErrorCode::kIo, "{}", locked.ToString());
@@ -358,10 +356,9 @@ Result<void> RocksDbIndex::WithLockedFolder(const std::function<Result<void>()>&
 // RocksDB would stop at the first bad record, and drop all later ones without an error.
 rocksdb::Status RocksDbIndex::CheckLogs() const {
   const auto checked = WithLockedFolder([&]() -> Result<void> {
-    if (auto prepared = PrepareRocksDbFolder(folder_); !prepared) return prepared;
-    const auto damage = BridgeRocksDbLogs(folder_, synced_->Load());
-    if (!damage) return std::unexpected(damage.error());
-    if (!damage->empty()) repaired_ = *damage;
+    GRAPEVINE_TRY(PrepareRocksDbFolder(folder_));
+    GRAPEVINE_ASSIGN(const auto& damage, BridgeRocksDbLogs(folder_, synced_->Load()));
+    if (!damage.empty()) repaired_ = damage;
     return {};
   });
   if (checked) return {};
@@ -417,7 +414,7 @@ Result<std::shared_lock<std::shared_mutex>> RocksDbIndex::Use(Access access) con
     }
     const std::unique_lock lock(mutex_);
     if (is_usable()) continue;
-    if (auto opened = OpenDatabase(access); !opened) return std::unexpected(opened.error());
+    GRAPEVINE_TRY(OpenDatabase(access));
   }
 }
 

@@ -40,22 +40,20 @@ bool MovesWithDatabase(const std::string& name) {
 }
 
 Result<void> ListTablesAndLogs(const std::string& folder, std::vector<std::string>& paths) {
-  const auto names = PosixFileSystem().List(folder);
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  GRAPEVINE_ASSIGN(const auto& names, PosixFileSystem().List(folder));
+  for (const std::string& name : names) {
     if (IsTableOrLog(name)) paths.push_back(folder + "/" + name);
   }
-  if (!std::ranges::binary_search(*names, kRepairDbFolder)) return {};
+  if (!std::ranges::binary_search(names, kRepairDbFolder)) return {};
   return ListTablesAndLogs(folder + "/" + kRepairDbFolder, paths);
 }
 
 Result<void> MoveDatabaseFiles(const std::string& from, const std::string& to) {
   PosixFileSystem files;
-  const auto names = files.List(from);
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  GRAPEVINE_ASSIGN(const auto& names, files.List(from));
+  for (const std::string& name : names) {
     if (!MovesWithDatabase(name)) continue;
-    if (auto moved = files.Rename(from + "/" + name, to + "/" + name); !moved) return moved;
+    GRAPEVINE_TRY(files.Rename(from + "/" + name, to + "/" + name));
   }
   auto synced = files.SyncFolder(to);
   return synced ? files.SyncFolder(from) : synced;
@@ -73,8 +71,7 @@ std::unexpected<base::Error> RecoveryIsStopped() {
 // Returns the sum of the records that the copy must have.
 Result<std::uint64_t> CopyReadableRecords(const std::vector<std::string>& paths, std::uint64_t synced,
                                           const std::string& to, const std::stop_token& stop) {
-  const auto copy = RocksDbIndex::OpenUnrepaired(to);
-  if (!copy) return std::unexpected(copy.error());
+  GRAPEVINE_ASSIGN(const auto& copy, RocksDbIndex::OpenUnrepaired(to));
   base::IndexBatch batch;
   std::size_t bytes = 0;
   std::uint64_t sum = 0;
@@ -89,18 +86,17 @@ Result<std::uint64_t> CopyReadableRecords(const std::vector<std::string>& paths,
     if (key != base::kDamageMark) add(std::move(key), std::move(value));
     if (bytes < kRecoveryBatchBytes) return {};
     bytes = 0;
-    return (*copy)->Write(std::exchange(batch, {}), false);
+    return copy->Write(std::exchange(batch, {}), false);
   });
-  if (copied) copied = (*copy)->Write(batch, true);
+  if (copied) copied = copy->Write(batch, true);
   if (!copied) return std::unexpected(copied.error());
   return sum;
 }
 
 Result<void> VerifyRecoveredCopy(const std::string& path, std::uint64_t expected, const std::stop_token& stop) {
-  const auto copy = RocksDbIndex::OpenUnrepaired(path);
-  if (!copy) return std::unexpected(copy.error());
+  GRAPEVINE_ASSIGN(const auto& copy, RocksDbIndex::OpenUnrepaired(path));
   std::uint64_t sum = 0;
-  auto scanned = (*copy)->Scan({}, [&](base::ByteView key, base::ByteView value) {
+  auto scanned = copy->Scan({}, [&](base::ByteView key, base::ByteView value) {
     sum = AddRecordToSum(sum, key, value);
     return !stop.stop_requested();
   });
@@ -131,10 +127,10 @@ Result<void> RecoverRocksDb(const std::string& folder, const std::stop_token& st
     return prepared;
   }
   const std::string copy = folder + "/" + kRecoveringFolder;
-  if (auto removed = RemoveFolder(copy); !removed) return removed;
+  GRAPEVINE_TRY(RemoveFolder(copy));
   std::vector<std::string> paths;
-  if (auto listed = ListTablesAndLogs(folder, paths); !listed) return listed;
-  if (auto room = CheckRoomForRecovery(folder, paths); !room) return room;
+  GRAPEVINE_TRY(ListTablesAndLogs(folder, paths));
+  GRAPEVINE_TRY(CheckRoomForRecovery(folder, paths));
   const auto sum = CopyReadableRecords(paths, SyncedSequence(folder).Load(), copy, stop);
   if (auto verified = sum ? VerifyRecoveredCopy(copy, *sum, stop) : std::unexpected(sum.error()); !verified) {
     (void)RemoveFolder(copy);
@@ -146,9 +142,8 @@ Result<void> RecoverRocksDb(const std::string& folder, const std::stop_token& st
 
 Result<void> PrepareRocksDbFolder(const std::string& folder) {
   PosixFileSystem files;
-  const auto names = files.List(folder);
-  if (!names) return std::unexpected(names.error());
-  const auto has = [&](const char* name) { return std::ranges::binary_search(*names, name); };
+  GRAPEVINE_ASSIGN(const auto& names, files.List(folder));
+  const auto has = [&](const char* name) { return std::ranges::binary_search(names, name); };
   if (!has(kReplacedFolder)) {
     if (has(kRepairDbFolder)) return Fail(ErrorCode::kCorrupt, "an earlier version has not finished its repair");
     return {};

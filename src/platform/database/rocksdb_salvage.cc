@@ -35,29 +35,26 @@ class SalvagedFile {
   Result<StoredChange> Take() {
     if (!std::exchange(has_begun_, true)) {
       const std::string first = key();
-      if (auto opened = Open(); !opened) return std::unexpected(opened.error());
+      GRAPEVINE_TRY(Open());
       if (empty() || key() != first) return base::Fail(base::ErrorCode::kIo, "two reads of '{}' differ", path_);
     }
     StoredChange change = std::move(changes_[next_++]);
-    if (auto read = empty() && table_ ? ReadBlock() : Result<void>(); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(empty() && table_ ? ReadBlock() : Result<void>());
     return change;
   }
 
  private:
   Result<void> Open() {
-    auto file = PosixFileSystem().OpenForRead(path_);
-    if (!file) return std::unexpected(file.error());
-    if (path_.ends_with(".log")) return ReadLog(**file);
-    auto table = RocksDbTableReader::Open(std::move(*file));
-    if (!table) return std::unexpected(table.error());
-    table_.emplace(std::move(*table));
+    GRAPEVINE_ASSIGN(auto&& file, PosixFileSystem().OpenForRead(path_));
+    if (path_.ends_with(".log")) return ReadLog(*file);
+    GRAPEVINE_ASSIGN(auto&& table, RocksDbTableReader::Open(std::move(file)));
+    table_.emplace(std::move(table));
     return ReadBlock();
   }
 
   Result<void> ReadLog(const base::File& file) {
-    const auto content = file.ReadAt(0, SIZE_MAX);
-    if (!content) return std::unexpected(content.error());
-    const ParsedLog log = ParseBatchLog(*content, synced_);
+    GRAPEVINE_ASSIGN(const auto& content, file.ReadAt(0, SIZE_MAX));
+    const ParsedLog log = ParseBatchLog(content, synced_);
     changes_.clear();
     for (const ParsedLog::Record& batch : log.records) {
       std::ranges::move(ChangesOfBatch(batch.content), std::back_inserter(changes_));
@@ -67,9 +64,7 @@ class SalvagedFile {
   }
 
   Result<void> ReadBlock() {
-    auto block = table_->NextBlock();
-    if (!block) return std::unexpected(block.error());
-    changes_ = std::move(*block);
+    GRAPEVINE_ASSIGN(changes_, table_->NextBlock());
     next_ = 0;
     return {};
   }
@@ -88,7 +83,7 @@ Result<void> SalvageRocksDb(const std::vector<std::string>& paths, std::uint64_t
   std::vector<std::unique_ptr<SalvagedFile>> heap;
   for (const std::string& path : paths) {
     auto file = std::make_unique<SalvagedFile>(path, synced);
-    if (auto read = file->Peek(); !read) return read;
+    GRAPEVINE_TRY(file->Peek());
     if (!file->empty()) heap.push_back(std::move(file));
   }
   const auto is_later = [](const auto& a, const auto& b) { return a->key() > b->key(); };
@@ -107,7 +102,7 @@ Result<void> SalvageRocksDb(const std::vector<std::string>& paths, std::uint64_t
       }
     }
     if (!newest.value) continue;
-    if (auto visited = visit(std::move(newest.key), std::move(*newest.value)); !visited) return visited;
+    GRAPEVINE_TRY(visit(std::move(newest.key), std::move(*newest.value)));
   }
   return {};
 }

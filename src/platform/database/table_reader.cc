@@ -141,12 +141,10 @@ std::vector<StoredChange> ParseDataBlock(ByteView block) {
 }  // namespace
 
 Result<RocksDbTableReader> RocksDbTableReader::Open(std::unique_ptr<base::File> file) {
-  const auto size = file->Size();
-  if (!size) return std::unexpected(size.error());
-  RocksDbTableReader table(std::move(file), *size);
-  const auto index = table.ReadFooter();
-  if (!index) return std::unexpected(index.error());
-  Result<void> read = table.ReadIndex(*index, /*is_top_level=*/true);
+  GRAPEVINE_ASSIGN(const auto& size, file->Size());
+  RocksDbTableReader table(std::move(file), size);
+  GRAPEVINE_ASSIGN(const auto& index, table.ReadFooter());
+  Result<void> read = table.ReadIndex(index, /*is_top_level=*/true);
   if (read && table.starts_.empty()) read = table.DeriveSalt();
   if (!read) return std::unexpected(read.error());
   return table;
@@ -163,19 +161,17 @@ std::optional<RocksDbTableReader::Extent> RocksDbTableReader::TakeExtent(ByteVie
 // Returns where the index is. The footer may be wrong, which the checksum of the index then shows.
 Result<RocksDbTableReader::Extent> RocksDbTableReader::ReadFooter() {
   const std::uint64_t offset = size_ - std::min<std::uint64_t>(size_, kTableFooterBytes);
-  const auto footer = file_->ReadAt(offset, kTableFooterBytes);
-  if (!footer) return std::unexpected(footer.error());
-  if (footer->size() < kTableFooterBytes) return Extent();
-  salt_ = TableWordAt(*footer, kFooterSaltOffset);
-  if (ByteView fields = ByteView(*footer).substr(1); !fields.starts_with(kSaltedFooterMark)) {
+  GRAPEVINE_ASSIGN(const auto& footer, file_->ReadAt(offset, kTableFooterBytes));
+  if (footer.size() < kTableFooterBytes) return Extent();
+  salt_ = TableWordAt(footer, kFooterSaltOffset);
+  if (ByteView fields = ByteView(footer).substr(1); !fields.starts_with(kSaltedFooterMark)) {
     TakeExtent(fields);
     return TakeExtent(fields).value_or(Extent());
   }
-  const std::uint64_t size = TableWordAt(*footer, kFooterMetaindexSizeOffset);
-  const auto metaindex = ReadContent({offset - kTableTrailerBytes - size, size});
-  if (!metaindex) return std::unexpected(metaindex.error());
+  const std::uint64_t size = TableWordAt(footer, kFooterMetaindexSizeOffset);
+  GRAPEVINE_ASSIGN(const auto& metaindex, ReadContent({offset - kTableTrailerBytes - size, size}));
   std::string key;
-  for (ByteView entries = EntriesOfBlock(*metaindex); auto value = TakeTableEntry(entries, key);) {
+  for (ByteView entries = EntriesOfBlock(metaindex); auto value = TakeTableEntry(entries, key);) {
     if (key == "rocksdb.index") return TakeExtent(*value).value_or(Extent());
   }
   return Extent();
@@ -183,9 +179,8 @@ Result<RocksDbTableReader::Extent> RocksDbTableReader::ReadFooter() {
 
 // An entry of an index has a whole key and an extent. The index has two levels unless it names the first data block.
 Result<void> RocksDbTableReader::ReadIndex(Extent extent, bool is_top_level) {
-  const auto block = ReadContent(extent);
-  if (!block) return std::unexpected(block.error());
-  for (ByteView entries = EntriesOfBlock(*block); !entries.empty();) {
+  GRAPEVINE_ASSIGN(const auto& block, ReadContent(extent));
+  for (ByteView entries = EntriesOfBlock(block); !entries.empty();) {
     ledger::ByteReader reader(entries);
     if (reader.Varint() != 0 || !reader.LengthPrefixed()) break;
     entries = reader.rest();
@@ -193,7 +188,7 @@ Result<void> RocksDbTableReader::ReadIndex(Extent extent, bool is_top_level) {
     if (!named || named->offset >= size_) break;
     is_top_level = is_top_level && named->offset > 0;
     if (is_top_level) {
-      if (auto read = ReadIndex(*named, /*is_top_level=*/false); !read) return read;
+      GRAPEVINE_TRY(ReadIndex(*named, /*is_top_level=*/false));
     } else if (starts_.empty() || starts_.back() < named->offset) {
       starts_.push_back(named->offset);
     }
@@ -204,19 +199,17 @@ Result<void> RocksDbTableReader::ReadIndex(Extent extent, bool is_top_level) {
 // Replaces the salt of a doubtful footer by the one on which the first two blocks agree.
 Result<void> RocksDbTableReader::DeriveSalt() {
   const auto first = ReadDataBlock(0);
-  const auto second = first && !first->empty() ? ReadDataBlock(first->size()) : first;
-  if (!second) return std::unexpected(second.error());
-  if (second->empty()) return {};
+  GRAPEVINE_ASSIGN(const auto& second, first && !first->empty() ? ReadDataBlock(first->size()) : first);
+  if (second.empty()) return {};
   const std::uint32_t salt = ChecksumExcessOf(*first);
-  if (ChecksumExcessOf(*second) == SaltAtOffset(salt, first->size())) salt_ = salt;
+  if (ChecksumExcessOf(second) == SaltAtOffset(salt, first->size())) salt_ = salt;
   return {};
 }
 
 Result<std::string> RocksDbTableReader::ReadContent(Extent extent) const {
   if (extent.offset > size_ || extent.size > size_ - extent.offset) return {};
-  auto stored = file_->ReadAt(extent.offset, extent.size + kTableTrailerBytes);
-  if (!stored) return stored;
-  return UnpackTableBlock(*stored, salt_, extent.offset);
+  GRAPEVINE_ASSIGN(auto&& stored, file_->ReadAt(extent.offset, extent.size + kTableTrailerBytes));
+  return UnpackTableBlock(stored, salt_, extent.offset);
 }
 
 std::uint64_t RocksDbTableReader::NextStartAfter(std::uint64_t offset) const {
@@ -242,11 +235,10 @@ Result<std::string> RocksDbTableReader::ReadDataBlock(std::uint64_t offset) cons
 
 Result<std::vector<StoredChange>> RocksDbTableReader::NextBlock() {
   for (; next_ < size_; next_ = NextStartAfter(next_)) {
-    const auto stored = ReadDataBlock(next_);
-    if (!stored) return std::unexpected(stored.error());
-    std::vector<StoredChange> changes = ParseDataBlock(UnpackTableBlock(*stored, salt_, next_));
+    GRAPEVINE_ASSIGN(const auto& stored, ReadDataBlock(next_));
+    std::vector<StoredChange> changes = ParseDataBlock(UnpackTableBlock(stored, salt_, next_));
     if (changes.empty() || changes.front().key < last_key_) continue;
-    next_ += stored->size();
+    next_ += stored.size();
     last_key_ = changes.back().key;
     return changes;
   }

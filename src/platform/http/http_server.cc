@@ -42,12 +42,11 @@ class HttpServer::Impl {
   Impl& operator=(const Impl&) = delete;
 
   base::Result<void> Start() {
-    auto listener = rpc::Listen(options_.listen_address);
-    if (!listener) return std::unexpected(listener.error());
+    GRAPEVINE_ASSIGN(auto&& listener, rpc::Listen(options_.listen_address));
     const auto host = rpc::SplitEndpoint(options_.listen_address);
-    address_ = host->host.contains(':') ? fmt::format("[{}]:{}", host->host, rpc::LocalAddress(*listener).port())
-                                        : fmt::format("{}:{}", host->host, rpc::LocalAddress(*listener).port());
-    return StartDaemon(std::move(*listener));
+    address_ = host->host.contains(':') ? fmt::format("[{}]:{}", host->host, rpc::LocalAddress(listener).port())
+                                        : fmt::format("{}:{}", host->host, rpc::LocalAddress(listener).port());
+    return StartDaemon(std::move(listener));
   }
 
   base::Result<void> Adopt(rpc::Socket listener) {
@@ -81,7 +80,7 @@ class HttpServer::Impl {
   };
 
   base::Result<void> StartDaemon(rpc::Socket listener) {
-    if (auto adapted = thread_ ? thread_->Adapt(options_, handler_) : base::Result<void>(); !adapted) return adapted;
+    GRAPEVINE_TRY(thread_ ? thread_->Adapt(options_, handler_) : base::Result<void>());
     std::vector<MHD_OptionItem> items = {
         {MHD_OPTION_LISTEN_SOCKET, listener.descriptor(), nullptr},
         {MHD_OPTION_CONNECTION_LIMIT, static_cast<std::intptr_t>(options_.max_connections), nullptr},
@@ -99,9 +98,7 @@ class HttpServer::Impl {
       for (const std::string& pem : options_.client_authorities) authorities += pem + "\n";
       flags |= MHD_USE_TLS;
       if (options_.identity->signer()) {
-        auto credentials = DelegatingCredentials::Make(*options_.identity, authorities);
-        if (!credentials) return std::unexpected(credentials.error());
-        credentials_ = std::move(*credentials);
+        GRAPEVINE_ASSIGN(credentials_, DelegatingCredentials::Make(*options_.identity, authorities));
         items.push_back({MHD_OPTION_HTTPS_CERT_CALLBACK, 0, reinterpret_cast<void*>(&NoCertificate)});
       } else {
         items.push_back({MHD_OPTION_HTTPS_MEM_CERT, 0, chain.data()});
@@ -337,14 +334,14 @@ HttpServer::~HttpServer() = default;
 base::Result<std::unique_ptr<HttpServer>> HttpServer::Listen(base::IoLoop& loop, HttpServerOptions options,
                                                              Handler handler) {
   auto impl = std::make_unique<Impl>(loop, std::move(options), std::move(handler));
-  if (const auto started = impl->Start(); !started) return std::unexpected(started.error());
+  GRAPEVINE_TRY(impl->Start());
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(impl)));
 }
 
 base::Result<std::unique_ptr<HttpServer>> HttpServer::Adopt(base::IoLoop& loop, rpc::Socket listener,
                                                             HttpServerOptions options, Handler handler) {
   auto impl = std::make_unique<Impl>(loop, std::move(options), std::move(handler));
-  if (const auto started = impl->Adopt(std::move(listener)); !started) return std::unexpected(started.error());
+  GRAPEVINE_TRY(impl->Adopt(std::move(listener)));
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(impl)));
 }
 

@@ -27,19 +27,16 @@ bool TryReflink(const std::string& from, const std::string& to) {
 
 // std::filesystem::copy_file is not used, because it reports a full disk as an input/output error.
 Result<void> CopyToNewFile(base::FileSystem& files, const std::string& from, const std::string& to, CopyMethod method) {
-  const auto original = files.OpenForRead(from);
-  if (!original) return std::unexpected(original.error());
-  const auto copy = files.OpenForAppend(to);
-  if (!copy) return std::unexpected(copy.error());
-  if (TryReflink(from, to)) return (*copy)->Sync();
+  GRAPEVINE_ASSIGN(const auto& original, files.OpenForRead(from));
+  GRAPEVINE_ASSIGN(const auto& copy, files.OpenForAppend(to));
+  if (TryReflink(from, to)) return copy->Sync();
   if (method == CopyMethod::kReflinkOnly) return base::Fail(base::ErrorCode::kUnavailable, "no reflink can be made");
-  if (auto emptied = (*copy)->Truncate(0); !emptied) return emptied;  // a failed reflink may have done a part
+  GRAPEVINE_TRY(copy->Truncate(0));  // a failed reflink may have done a part
   for (std::uint64_t offset = 0;;) {
-    const auto piece = (*original)->ReadAt(offset, kCopiedPieceBytes);
-    if (!piece) return std::unexpected(piece.error());
-    if (piece->empty()) return (*copy)->Sync();
-    if (auto written = (*copy)->Append(*piece); !written) return written;
-    offset += piece->size();
+    GRAPEVINE_ASSIGN(const auto& piece, original->ReadAt(offset, kCopiedPieceBytes));
+    if (piece.empty()) return copy->Sync();
+    GRAPEVINE_TRY(copy->Append(piece));
+    offset += piece.size();
   }
 }
 

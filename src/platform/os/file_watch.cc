@@ -89,7 +89,7 @@ Result<std::unique_ptr<FileWatch>> FileWatch::Start(base::IoLoop& loop, std::vec
   const int descriptor = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
   if (descriptor < 0) return Fail(ErrorCode::kIo, "cannot watch files: {}", std::strerror(errno));
   std::unique_ptr<FileWatch> watch(new FileWatch(loop, std::move(paths), std::move(changed), quiet, descriptor));
-  if (auto added = watch->AddWatches(); !added) return std::unexpected(added.error());
+  GRAPEVINE_TRY(watch->AddWatches());
   return watch;
 }
 

@@ -17,7 +17,7 @@ bool IsTaken(const std::string& path) {
 }
 
 Result<std::unique_ptr<FolderDraft>> FolderDraft::Make(base::FileSystem& files, std::string path) {
-  if (auto made = files.MakeFolder(path); !made) return std::unexpected(made.error());
+  GRAPEVINE_TRY(files.MakeFolder(path));
   auto lock = files.LockFolder(path);
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
     return Fail(ErrorCode::kUnavailable, "another process is writing to '{}' at the moment", path);
@@ -38,7 +38,7 @@ FolderDraft::~FolderDraft() {
 
 Result<void> FolderDraft::Finish(const std::string& target) {
   if (IsTaken(target)) return Fail(ErrorCode::kInvalid, "'{}' exists already", target);
-  if (auto renamed = files_.Rename(path_, target); !renamed) return renamed;
+  GRAPEVINE_TRY(files_.Rename(path_, target));
   path_.clear();
   lock_.reset();
   return files_.SyncFolder(fs::path(target).parent_path().string());

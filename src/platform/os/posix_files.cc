@@ -68,10 +68,9 @@ class PosixFile final : public base::File {
 
   Result<std::string> ReadAt(std::uint64_t offset, std::size_t length) const override {
     // The length may come from damaged data: never allocate more than the file holds.
-    const auto size = Size();
-    if (!size) return std::unexpected(size.error());
-    if (offset >= *size) return std::string();
-    const auto wanted = static_cast<std::size_t>(std::min<std::uint64_t>(length, *size - offset));
+    GRAPEVINE_ASSIGN(const auto& size, Size());
+    if (offset >= size) return std::string();
+    const auto wanted = static_cast<std::size_t>(std::min<std::uint64_t>(length, size - offset));
     ssize_t count = 0;
     std::string content;
     content.resize_and_overwrite(wanted, [&](char* data, std::size_t /*capacity*/) {
@@ -130,15 +129,13 @@ std::string Parent(const std::string& path) {
 }  // namespace
 
 Result<std::unique_ptr<base::File>> PosixFileSystem::OpenForAppend(const std::string& path) {
-  auto descriptor = Open("open for appending", path, O_RDWR | O_APPEND | O_CREAT);
-  if (!descriptor) return std::unexpected(descriptor.error());
-  return std::make_unique<PosixFile>(std::move(*descriptor), path);
+  GRAPEVINE_ASSIGN(auto&& descriptor, Open("open for appending", path, O_RDWR | O_APPEND | O_CREAT));
+  return std::make_unique<PosixFile>(std::move(descriptor), path);
 }
 
 Result<std::unique_ptr<base::File>> PosixFileSystem::OpenForRead(const std::string& path) {
-  auto descriptor = Open("open", path, O_RDONLY);
-  if (!descriptor) return std::unexpected(descriptor.error());
-  return std::make_unique<PosixFile>(std::move(*descriptor), path);
+  GRAPEVINE_ASSIGN(auto&& descriptor, Open("open", path, O_RDONLY));
+  return std::make_unique<PosixFile>(std::move(descriptor), path);
 }
 
 Result<void> PosixFileSystem::Rename(const std::string& from, const std::string& to) {
@@ -174,29 +171,27 @@ Result<void> PosixFileSystem::MakeFolder(const std::string& folder) {
     return Fail(ErrorCode::kIo, "cannot make the folder '{}': a file of this name exists", folder);
   }
   if (errno != ENOENT || Parent(folder) == folder || Parent(folder) == ".") return Refused("make the folder", folder);
-  if (auto made = MakeFolder(Parent(folder)); !made) return made;
+  GRAPEVINE_TRY(MakeFolder(Parent(folder)));
   if (::mkdir(folder.c_str(), kFolderMode) != 0 && errno != EEXIST) return Refused("make the folder", folder);
   return SyncFolder(Parent(folder));
 }
 
 Result<void> PosixFileSystem::SyncFolder(const std::string& folder) {
-  const auto descriptor = Open("open the folder", folder, O_RDONLY | O_DIRECTORY);
-  if (!descriptor) return std::unexpected(descriptor.error());
-  if (!ThrowawayData::is_declared() && ::fsync(descriptor->value()) != 0) return Refused("sync the folder", folder);
+  GRAPEVINE_ASSIGN(const auto& descriptor, Open("open the folder", folder, O_RDONLY | O_DIRECTORY));
+  if (!ThrowawayData::is_declared() && ::fsync(descriptor.value()) != 0) return Refused("sync the folder", folder);
   return {};
 }
 
 Result<std::unique_ptr<base::FolderLock>> PosixFileSystem::LockFolder(const std::string& folder) {
-  auto descriptor = Open("open the folder", folder, O_RDONLY | O_DIRECTORY);
-  if (!descriptor) return std::unexpected(descriptor.error());
-  if (::flock(descriptor->value(), LOCK_EX | LOCK_NB) != 0) {
+  GRAPEVINE_ASSIGN(auto&& descriptor, Open("open the folder", folder, O_RDONLY | O_DIRECTORY));
+  if (::flock(descriptor.value(), LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) {
       return Fail(ErrorCode::kUnavailable, "'{}' is in use by another process: stop it, or choose another folder",
                   folder);
     }
     return Refused("lock the folder", folder);
   }
-  return std::make_unique<PosixFolderLock>(std::move(*descriptor));
+  return std::make_unique<PosixFolderLock>(std::move(descriptor));
 }
 
 }  // namespace grapevine::runtime

@@ -100,10 +100,9 @@ base::Result<std::vector<std::string>> ListFolder(const std::string& folder) {
 
 base::Result<std::map<std::string, std::string>> ReadTextFiles(const std::string& folder,
                                                                std::vector<UnreadFile>& unread) {
-  const auto paths = ListFolder(folder);
-  if (!paths) return std::unexpected(paths.error());
+  GRAPEVINE_ASSIGN(const auto& paths, ListFolder(folder));
   std::map<std::string, std::string> files;
-  for (const fs::path path : *paths) {
+  for (const fs::path path : paths) {
     auto text = ReadTextIfFile(path);
     if (!text) continue;
     if (*text) {
@@ -116,16 +115,14 @@ base::Result<std::map<std::string, std::string>> ReadTextFiles(const std::string
 }
 
 base::Result<msp::MspFolder> ReadMspFolder(const std::string& folder, std::vector<UnreadFile>* unread) {
-  if (const auto entries = ListFolder(folder); !entries) return std::unexpected(entries.error());
+  GRAPEVINE_TRY(ListFolder(folder));
   msp::MspFolder content;
   std::vector<UnreadFile> passed_over;
   for (const std::string_view name : msp::MspSubfolders()) {
     const fs::path path = fs::path(folder) / name;
     std::error_code error;
     if (fs::status(path, error).type() == fs::file_type::not_found) continue;
-    auto files = ReadTextFiles(path.string(), passed_over);
-    if (!files) return std::unexpected(files.error());
-    content[std::string(name)] = std::move(*files);
+    GRAPEVINE_ASSIGN(content[std::string(name)], ReadTextFiles(path.string(), passed_over));
   }
   AddBrokenLinks(fs::path(folder) / "crls", passed_over);
   if (auto text = ReadTextIfFile(fs::path(folder) / kMspConfigFile)) {

@@ -126,10 +126,9 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
 
   Result<std::vector<SocketAddress>> UnixAddresses(const std::string& path) {
     if (!shared_->options.allow_unix) return base::Fail(ErrorCode::kInvalid, "unix sockets are not dialled here");
-    auto address = UnixAddress(path);
-    if (!address) return std::unexpected(address.error());
+    GRAPEVINE_ASSIGN(auto&& address, UnixAddress(path));
     is_unix_ = true;
-    return std::vector{*address};
+    return std::vector{address};
   }
 
   void OnAddresses(Result<std::vector<SocketAddress>> found) {

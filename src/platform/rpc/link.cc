@@ -139,7 +139,7 @@ Result<void> Link::Write(ByteView plaintext) {
   if (!is_open()) return Fail(ErrorCode::kUnavailable, "the connection is closed");
   if (!tls_) return SendBytes(plaintext);
   buffers_->cipher.clear();
-  if (const auto written = tls_->Write(plaintext, buffers_->cipher); !written) return written;
+  GRAPEVINE_TRY(tls_->Write(plaintext, buffers_->cipher));
   return SendCipher();
 }
 

@@ -104,15 +104,14 @@ std::optional<ProxyRules::Exception> ProxyRules::ParseException(std::string_view
 Result<ProxyRules> ProxyRules::Parse(std::string_view https_proxy, std::string_view no_proxy) {
   ProxyRules rules;
   if (https_proxy.empty()) return rules;
-  auto proxy = ParseProxy(https_proxy);
-  if (!proxy) return std::unexpected(proxy.error());
+  GRAPEVINE_ASSIGN(auto&& proxy, ParseProxy(https_proxy));
   while (!no_proxy.empty()) {
     const std::string_view entry = base::Trim(no_proxy.substr(0, no_proxy.find(',')));
     no_proxy.remove_prefix(std::min(no_proxy.find(','), no_proxy.size() - 1) + 1);
     if (entry == "*") return ProxyRules();
     if (auto exception = ParseException(entry)) rules.exceptions_.push_back(std::move(*exception));
   }
-  rules.proxy_ = std::move(*proxy);
+  rules.proxy_ = std::move(proxy);
   return rules;
 }
 

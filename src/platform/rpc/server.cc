@@ -76,17 +76,14 @@ struct Listener {
 
 Result<Listener> ListenAt(const Endpoint& address) {
   if (const auto path = UnixPath(address)) {
-    auto listener = ListenUnix(*path);
-    if (!listener) return std::unexpected(listener.error());
-    return Listener{.socket = std::move(listener->socket), .file = std::move(listener->file), .address = address};
+    GRAPEVINE_ASSIGN(auto&& listener, ListenUnix(*path));
+    return Listener{.socket = std::move(listener.socket), .file = std::move(listener.file), .address = address};
   }
-  const auto parts = SplitEndpoint(address);
-  if (!parts) return std::unexpected(parts.error());
-  auto socket = rpc::Listen(address);
-  if (!socket) return std::unexpected(socket.error());
-  const auto port = LocalAddress(*socket).port();
+  GRAPEVINE_ASSIGN(const auto& parts, SplitEndpoint(address));
+  GRAPEVINE_ASSIGN(auto&& socket, rpc::Listen(address));
+  const auto port = LocalAddress(socket).port();
   return Listener{
-      .socket = std::move(*socket), .file = nullptr, .address = fmt::format("{}:{}", DialableHost(parts->host), port)};
+      .socket = std::move(socket), .file = nullptr, .address = fmt::format("{}:{}", DialableHost(parts.host), port)};
 }
 
 // Returns the limit in the method's row, or nothing if there is no row or the server cannot keep to its audience.
@@ -401,9 +398,8 @@ GrpcServer::~GrpcServer() { impl_->Close(); }
 
 Result<std::unique_ptr<GrpcServer>> GrpcServer::Listen(base::IoLoop& loop, ServerOptions options,
                                                        base::Metrics* metrics) {
-  auto listener = ListenAt(options.listen_address);
-  if (!listener) return std::unexpected(listener.error());
-  auto impl = std::make_shared<Impl>(loop, std::move(options), std::move(*listener), metrics);
+  GRAPEVINE_ASSIGN(auto&& listener, ListenAt(options.listen_address));
+  auto impl = std::make_shared<Impl>(loop, std::move(options), std::move(listener), metrics);
   impl->Start();
   return std::unique_ptr<GrpcServer>(new GrpcServer(std::move(impl)));
 }

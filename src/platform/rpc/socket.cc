@@ -151,9 +151,8 @@ Result<std::vector<SocketAddress>> ParseNumeric(const HostPort& endpoint) { retu
 Result<std::vector<SocketAddress>> Resolve(const HostPort& endpoint) { return LookUp(endpoint, 0); }
 
 Result<Socket> Listen(const base::Endpoint& endpoint) {
-  const auto parts = SplitEndpoint(endpoint);
-  if (!parts) return std::unexpected(parts.error());
-  const auto addresses = LookUp(*parts, AI_PASSIVE);
+  GRAPEVINE_ASSIGN(const auto& parts, SplitEndpoint(endpoint));
+  const auto addresses = LookUp(parts, AI_PASSIVE);
   if (!addresses) return Wrap(addresses.error(), "listen address '{}'", endpoint);
   const SocketAddress address = ChooseListenAddress(*addresses);
   // 0.0.0.0 includes IPv6, as in Go. A system without IPv6 has no such socket.

@@ -208,9 +208,8 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Connect(const TlsContext& 
     return base::Fail(base::ErrorCode::kInvalid, "'{}' is too long for the name of a TLS server", host);
   }
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));
-  const auto used =
-      connection->UseIdentity(config.identity ? config.identity() : nullptr, config.workers, config.signing_workers);
-  if (!used) return std::unexpected(used.error());
+  GRAPEVINE_TRY(
+      connection->UseIdentity(config.identity ? config.identity() : nullptr, config.workers, config.signing_workers));
   return connection;
 }
 
@@ -240,8 +239,7 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Accept(const TlsContext& c
   }
   SSL_set_verify(ssl, SSL_VERIFY_PEER | (verify ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0), AcceptClientAsGo());
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));
-  const auto used = connection->UseIdentity(identity, config.workers, config.signing_workers);
-  if (!used) return std::unexpected(used.error());
+  GRAPEVINE_TRY(connection->UseIdentity(identity, config.workers, config.signing_workers));
   return connection;
 }
 

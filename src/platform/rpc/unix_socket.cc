@@ -45,10 +45,9 @@ Result<void> RemoveStale(const std::string& path, const SocketAddress& address) 
   if (!S_ISSOCK(status.st_mode)) {
     return Fail(ErrorCode::kInvalid, "'{}' exists and is not a socket; name another path", path);
   }
-  const auto probe = NewSocket();
-  if (!probe) return std::unexpected(probe.error());
+  GRAPEVINE_ASSIGN(const auto& probe, NewSocket());
   // EAGAIN: a program listens and has no time.
-  if (connect(probe->descriptor(), address.raw(), address.size) == 0 || errno == EAGAIN) {
+  if (connect(probe.descriptor(), address.raw(), address.size) == 0 || errno == EAGAIN) {
     return Fail(ErrorCode::kUnavailable, "a running program listens on '{}' already", path);
   }
   if (errno != ECONNREFUSED) return Fail(ErrorCode::kIo, "try the socket '{}': {}", path, std::strerror(errno));
@@ -119,18 +118,16 @@ UnixSocketFile::~UnixSocketFile() {
 
 Result<UnixListener> ListenUnix(const std::string& path) {
   if (path.starts_with('/')) {  // else the address has an error
-    if (const auto made = MakeFolderOf(path); !made) return std::unexpected(made.error());
+    GRAPEVINE_TRY(MakeFolderOf(path));
   }
-  const auto address = UnixAddress(path);
-  if (!address) return std::unexpected(address.error());
-  if (const auto free = RemoveStale(path, *address); !free) return std::unexpected(free.error());
-  auto socket = NewSocket();
-  if (!socket) return std::unexpected(socket.error());
-  if (bind(socket->descriptor(), address->raw(), address->size) != 0) {
+  GRAPEVINE_ASSIGN(const auto& address, UnixAddress(path));
+  GRAPEVINE_TRY(RemoveStale(path, address));
+  GRAPEVINE_ASSIGN(auto&& socket, NewSocket());
+  if (bind(socket.descriptor(), address.raw(), address.size) != 0) {
     const auto code = errno == EADDRINUSE ? ErrorCode::kUnavailable : ErrorCode::kIo;
     return Fail(code, "listen on '{}': {}", path, std::strerror(errno));
   }
-  UnixListener listener{.socket = std::move(*socket), .file = std::make_unique<UnixSocketFile>(path)};
+  UnixListener listener{.socket = std::move(socket), .file = std::make_unique<UnixSocketFile>(path)};
   // Nobody can connect before `listen`, so that the mode is in force from the first connection on.
   if (chmod(path.c_str(), kOnlyOwner) != 0 || listen(listener.socket.descriptor(), kUnixBacklog) != 0) {
     return Fail(ErrorCode::kIo, "listen on '{}': {}", path, std::strerror(errno));

@@ -49,9 +49,8 @@ base::Result<Figures> RunWith(const ComparedRun& compared, Program program, std:
     text += fmt::format("  org{}: {{peers: {}{}}}\n", i, compared.peers,
                         program == Program::kFabric ? ", " + compared.fabric_field : "");
   }
-  const auto scenario = ReadScenario(text + compared.other_keys, "the comparison");
-  if (!scenario) return std::unexpected(scenario.error());
-  Figures figures = Run(*scenario, seed).figures;
+  GRAPEVINE_ASSIGN(const auto& scenario, ReadScenario(text + compared.other_keys, "the comparison"));
+  Figures figures = Run(scenario, seed).figures;
   figures["falseDeaths"].value += figures["fabricDeaths"].value;
   return figures;
 }
@@ -74,16 +73,14 @@ ComparedSituation CompareCrossings(std::uint64_t seed) {
 base::Result<std::vector<ComparedSituation>> CompareWithFabric(std::uint64_t seed) {
   std::vector<ComparedSituation> situations = {CompareCrossings(seed)};
   for (const ComparedRun& compared : ComparedRuns()) {
-    const auto grapevine = RunWith(compared, Program::kGrapevine, seed);
-    if (!grapevine) return std::unexpected(grapevine.error());
-    const auto fabric = RunWith(compared, Program::kFabric, seed);
-    if (!fabric) return std::unexpected(fabric.error());
+    GRAPEVINE_ASSIGN(const auto& grapevine, RunWith(compared, Program::kGrapevine, seed));
+    GRAPEVINE_ASSIGN(const auto& fabric, RunWith(compared, Program::kFabric, seed));
     ComparedSituation situation{.description = compared.description, .figures = {}};
     for (const FigureKind& kind : compared.figures) {
-      if (!grapevine->contains(kind.name) || !fabric->contains(kind.name)) {
+      if (!grapevine.contains(kind.name) || !fabric.contains(kind.name)) {
         return base::Fail(base::ErrorCode::kInternal, "seed {} gave no figure {}", seed, kind.name);
       }
-      situation.figures.push_back({kind, grapevine->find(kind.name)->second, fabric->find(kind.name)->second});
+      situation.figures.push_back({kind, grapevine.find(kind.name)->second, fabric.find(kind.name)->second});
     }
     situations.push_back(std::move(situation));
   }

@@ -70,7 +70,7 @@ base::Result<wire::PkiId> Authority::PkiIdOf(base::ByteView identity) { return m
 base::Result<const Authority::Record*> Authority::FindValid(base::ByteView identity) const {
   const Record* record = Find(identity);
   if (record == nullptr) {
-    if (const auto id = PkiIdOf(identity); !id) return std::unexpected(id.error());
+    GRAPEVINE_TRY(PkiIdOf(identity));
     return base::Fail(ErrorCode::kDenied, "the identity was not issued by any authority");
   }
   if (record->organization.empty()) return base::Fail(ErrorCode::kDenied, "the identity comes from an unknown CA");
@@ -79,9 +79,8 @@ base::Result<const Authority::Record*> Authority::FindValid(base::ByteView ident
 }
 
 base::Result<msp::IdentityInfo> Authority::Validate(base::ByteView identity) const {
-  const auto record = FindValid(identity);
-  if (!record) return std::unexpected(record.error());
-  return msp::IdentityInfo{(*record)->organization, (*record)->not_after};
+  GRAPEVINE_ASSIGN(const auto& record, FindValid(identity));
+  return msp::IdentityInfo{record->organization, record->not_after};
 }
 
 std::string Authority::OrganizationOf(base::ByteView identity) const {
@@ -118,26 +117,24 @@ base::Result<void> Authority::CheckSignature(base::ByteView identity, base::Byte
 
 base::Result<void> Authority::CheckReaders(const std::string& channel, base::ByteView identity,
                                            base::ByteView signature, base::ByteView message) const {
-  const auto signer = FindValid(identity);
-  if (!signer) return std::unexpected(signer.error());
-  const std::string& organization = (*signer)->organization;
+  GRAPEVINE_ASSIGN(const auto& signer, FindValid(identity));
+  const std::string& organization = signer->organization;
   const auto readers = readers_.find(channel);
   if (readers == readers_.end()) return base::Fail(ErrorCode::kNotFound, "channel {} does not exist", channel);
   if (!readers->second.contains(organization)) {
     return base::Fail(ErrorCode::kDenied, "{} is not among the readers of channel {}", organization, channel);
   }
-  return CheckSignatureOf(**signer, signature, message);
+  return CheckSignatureOf(*signer, signature, message);
 }
 
 base::Result<void> Authority::CheckMember(const std::string& own_organization, base::ByteView identity,
                                           base::ByteView signature, base::ByteView message) const {
-  const auto signer = FindValid(identity);
-  if (!signer) return std::unexpected(signer.error());
-  const std::string& organization = (*signer)->organization;
+  GRAPEVINE_ASSIGN(const auto& signer, FindValid(identity));
+  const std::string& organization = signer->organization;
   bool known = readers_.empty() || organization == own_organization;
   for (const auto& [channel, organizations] : readers_) known = known || organizations.contains(organization);
   if (!known) return base::Fail(ErrorCode::kDenied, "no channel has {} among its readers", organization);
-  return CheckSignatureOf(**signer, signature, message);
+  return CheckSignatureOf(*signer, signature, message);
 }
 
 }  // namespace grapevine::simulation

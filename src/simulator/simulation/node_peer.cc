@@ -64,9 +64,8 @@ class NodePeer::Storage final : public node::ChannelHost {
   // Joins within the call, because users of NodePeer expect the ledger, or the error, when Join or Start returns.
   base::Result<void> JoinNow(const JoinedChannel& channel) {
     if (!peer_.disk_.List(FolderOf(channel.name))) {
-      auto stored = OpenLedger(channel.name, {}, {});
-      if (!stored) return std::unexpected(stored.error());
-      static_cast<void>(stored->ledger.store->Append({&channel.genesis, 1}));  // JoinIfMissing repeats a failed write.
+      GRAPEVINE_ASSIGN(auto&& stored, OpenLedger(channel.name, {}, {}));
+      static_cast<void>(stored.ledger.store->Append({&channel.genesis, 1}));  // JoinIfMissing repeats a failed write.
     }
     peer_.core_->channels().OpenNow(channel.name);
     return {};
@@ -90,9 +89,7 @@ class NodePeer::Storage final : public node::ChannelHost {
       ++channel.configuration.join.sequence;
       return nullptr;
     }
-    auto applied = channel.apply(block);
-    if (!applied) return std::unexpected(applied.error());
-    channel.configuration = std::move(*applied);
+    GRAPEVINE_ASSIGN(channel.configuration, channel.apply(block));
     return nullptr;
   }
 
@@ -147,12 +144,8 @@ NodePeer::NodePeer(World& world, Authority& authority, NodePeerOptions options)
 NodePeer::~NodePeer() { Destroy(); }
 
 base::Result<void> NodePeer::OpenStores() {
-  auto index = disk_.OpenIndex("index");
-  if (!index) return std::unexpected(index.error());
-  index_ = std::move(*index);
-  auto private_data = disk_.OpenIndex("private_data");
-  if (!private_data) return std::unexpected(private_data.error());
-  private_data_ = std::move(*private_data);
+  GRAPEVINE_ASSIGN(index_, disk_.OpenIndex("index"));
+  GRAPEVINE_ASSIGN(private_data_, disk_.OpenIndex("private_data"));
   core_ = std::make_unique<node::PeerCore>(host_.environment(), configuration_);
   core_->SuperviseStores({.probe_index = [store = index_.get()] { return store->Write({}, true); },
                           .probe_private_data = [store = private_data_.get()] { return store->Write({}, true); }});
@@ -170,7 +163,7 @@ base::Result<void> NodePeer::OpenStores() {
 base::Result<void> NodePeer::Start() {
   crypto_ = std::make_unique<SimulatedCrypto>(host_.environment(), authority_, identity_);
   dialer_ = std::make_unique<OrdererDialer>(host_);
-  if (auto opened = OpenStores(); !opened) return opened;
+  GRAPEVINE_TRY(OpenStores());
   node::NodeConfig config{.gossip = options_.gossip, .channel = options_.channel};
   if (options_.is_fabric) ConfigureAsFabric(config, /*is_strict=*/options_.fabric_version > 0);
   election_delay_ = {};

@@ -135,18 +135,17 @@ class SimulatedDisk::OpenFile final : public base::File {
         generation_(disk.generation_) {}
 
   Result<std::uint64_t> Size() const override {
-    if (auto alive = disk_.CheckAlive(path_, generation_); !alive) return std::unexpected(alive.error());
+    GRAPEVINE_TRY(disk_.CheckAlive(path_, generation_));
     return content_->now.size();
   }
   Result<std::string> ReadAt(std::uint64_t offset, std::size_t length) const override {
-    if (auto alive = disk_.CheckAlive(path_, generation_); !alive) return std::unexpected(alive.error());
+    GRAPEVINE_TRY(disk_.CheckAlive(path_, generation_));
     if (offset >= content_->now.size()) return std::string();
     return content_->now.substr(offset, length);
   }
   Result<void> Append(base::ByteView data) override {
-    const auto course = Begin("append to");
-    if (!course) return std::unexpected(course.error());
-    std::size_t fits = *course == Course::kHalf ? data.size() / 2 : data.size();
+    GRAPEVINE_ASSIGN(const auto& course, Begin("append to"));
+    std::size_t fits = course == Course::kHalf ? data.size() / 2 : data.size();
     const char* reason = "input/output error";
     if (disk_.capacity_bytes_) {
       const std::uint64_t used = disk_.UsedBytes();
@@ -157,20 +156,18 @@ class SimulatedDisk::OpenFile final : public base::File {
       }
     }
     content_->Append(data.substr(0, fits));
-    if (fits == data.size() && *course == Course::kNormal) return {};
+    if (fits == data.size() && course == Course::kNormal) return {};
     return Fail(ErrorCode::kIo, "cannot append to '{}': {}", path_, reason);
   }
   Result<void> Truncate(std::uint64_t size) override {
-    const auto course = Begin("truncate");
-    if (!course) return std::unexpected(course.error());
-    if (*course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot truncate '{}': input/output error", path_);
+    GRAPEVINE_ASSIGN(const auto& course, Begin("truncate"));
+    if (course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot truncate '{}': input/output error", path_);
     content_->Truncate(size);
     return {};
   }
   Result<void> Sync() override {
-    const auto course = Begin("sync");
-    if (!course) return std::unexpected(course.error());
-    if (*course == Course::kHalf) {
+    GRAPEVINE_ASSIGN(const auto& course, Begin("sync"));
+    if (course == Course::kHalf) {
       if (!disk_.crashed_) content_->FailSync();
       return Fail(ErrorCode::kIo, "cannot sync '{}': input/output error", path_);
     }
@@ -202,7 +199,7 @@ class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex, public 
         is_snapshot_(is_snapshot) {}
 
   Result<std::optional<std::string>> Get(base::ByteView key) const override {
-    if (auto alive = disk_.CheckAlive(path_, generation_); !alive) return std::unexpected(alive.error());
+    GRAPEVINE_TRY(disk_.CheckAlive(path_, generation_));
     const auto found = content_->now->find(key);
     if (base::ReadAttempt::is_running()) {
       // Some attempts give up, so that simulations take both ways. Which ones do changes with each write to the disk.
@@ -219,14 +216,14 @@ class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex, public 
   }
   Result<void> ScanFrom(base::ByteView prefix, base::ByteView start,
                         const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
-    if (auto alive = disk_.CheckAlive(path_, generation_); !alive) return alive;
+    GRAPEVINE_TRY(disk_.CheckAlive(path_, generation_));
     for (auto entry = content_->now->lower_bound(std::max(prefix, start)); entry != content_->now->end(); ++entry) {
       if (!base::ByteView(entry->first).starts_with(prefix) || !visit(entry->first, entry->second)) break;
     }
     return {};
   }
   Result<std::unique_ptr<base::KeyValueIndex>> TakeSnapshot() const override {
-    if (auto alive = disk_.CheckAlive(path_, generation_); !alive) return std::unexpected(alive.error());
+    GRAPEVINE_TRY(disk_.CheckAlive(path_, generation_));
     auto content = std::make_shared<IndexContent>();
     content->now = content_->now;
     return std::make_unique<OpenIndexObject>(disk_, path_, std::move(content), true);
@@ -240,9 +237,8 @@ class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex, public 
 
  private:
   Result<void> TryWrite(const base::IndexBatch& batch, bool sync) {
-    const auto course = disk_.Begin("write to", path_, generation_);
-    if (!course) return std::unexpected(course.error());
-    if (*course == Course::kHalf || disk_.indexes_fail_) {
+    GRAPEVINE_ASSIGN(const auto& course, disk_.Begin("write to", path_, generation_));
+    if (course == Course::kHalf || disk_.indexes_fail_) {
       if (disk_.crashed_ || disk_.fail_applies_index_) content_->Apply(batch);
       return Fail(ErrorCode::kIo, "cannot write to the index '{}': input/output error", path_);
     }
@@ -285,7 +281,7 @@ Result<void> SimulatedDisk::CheckAlive(const std::string& path, std::uint64_t ge
 
 Result<SimulatedDisk::Course> SimulatedDisk::Begin(const char* what, const std::string& path,
                                                    std::uint64_t generation) {
-  if (auto alive = CheckAlive(path, generation); !alive) return std::unexpected(alive.error());
+  GRAPEVINE_TRY(CheckAlive(path, generation));
   if (read_only_) return Fail(ErrorCode::kIo, "cannot {} '{}': read-only file system", what, path);
   ++operations_;
   if (operations_ == crash_at_) crashed_ = true;
@@ -315,37 +311,35 @@ void SimulatedDisk::ChangeNames(const std::string& folder, NameChange change) {
 }
 
 Result<std::unique_ptr<base::File>> SimulatedDisk::OpenForAppend(const std::string& path) {
-  if (auto alive = CheckAlive(path, generation_); !alive) return std::unexpected(alive.error());
+  GRAPEVINE_TRY(CheckAlive(path, generation_));
   if (read_only_) return Fail(ErrorCode::kIo, "cannot open '{}' for appending: read-only file system", path);
   const auto found = files_.find(path);
   if (found != files_.end()) return std::make_unique<OpenFile>(*this, path, found->second, true);
   if (!folders_.contains(Parent(path))) {
     return Fail(ErrorCode::kNotFound, "cannot open '{}' for appending: no such folder", path);
   }
-  const auto course = Begin("create", path, generation_);
-  if (!course) return std::unexpected(course.error());
+  GRAPEVINE_ASSIGN(const auto& course, Begin("create", path, generation_));
   auto content = std::make_shared<Content>();
   ChangeNames(Parent(path), {{{path, nullptr, content}}});
-  if (*course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot create '{}': input/output error", path);
+  if (course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot create '{}': input/output error", path);
   return std::make_unique<OpenFile>(*this, path, std::move(content), true);
 }
 
 Result<std::unique_ptr<base::File>> SimulatedDisk::OpenForRead(const std::string& path) {
-  if (auto alive = CheckAlive(path, generation_); !alive) return std::unexpected(alive.error());
+  GRAPEVINE_TRY(CheckAlive(path, generation_));
   const auto found = files_.find(path);
   if (found == files_.end()) return Fail(ErrorCode::kNotFound, "cannot open '{}': no such file", path);
   return std::make_unique<OpenFile>(*this, path, found->second, false);
 }
 
 Result<void> SimulatedDisk::Rename(const std::string& from, const std::string& to) {
-  const auto course = Begin("rename", from, generation_);
-  if (!course) return std::unexpected(course.error());
+  GRAPEVINE_ASSIGN(const auto& course, Begin("rename", from, generation_));
   const auto found = files_.find(from);
   if (found == files_.end()) return Fail(ErrorCode::kNotFound, "cannot rename '{}': no such file", from);
   if (Parent(from) != Parent(to)) {
     return Fail(ErrorCode::kInvalid, "cannot rename '{}' to '{}': only within one folder", from, to);
   }
-  if (*course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot rename '{}': input/output error", from);
+  if (course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot rename '{}': input/output error", from);
   const auto target = files_.find(to);
   auto replaced = target == files_.end() ? nullptr : target->second;
   auto moved = found->second;
@@ -354,18 +348,17 @@ Result<void> SimulatedDisk::Rename(const std::string& from, const std::string& t
 }
 
 Result<void> SimulatedDisk::Remove(const std::string& path) {
-  const auto course = Begin("remove", path, generation_);
-  if (!course) return std::unexpected(course.error());
+  GRAPEVINE_ASSIGN(const auto& course, Begin("remove", path, generation_));
   const auto found = files_.find(path);
   if (found == files_.end()) return Fail(ErrorCode::kNotFound, "cannot remove '{}': no such file", path);
-  if (*course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot remove '{}': input/output error", path);
+  if (course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot remove '{}': input/output error", path);
   auto removed = found->second;
   ChangeNames(Parent(path), {{{path, std::move(removed), nullptr}}});
   return {};
 }
 
 Result<std::vector<std::string>> SimulatedDisk::List(const std::string& folder) {
-  if (auto alive = CheckAlive(folder, generation_); !alive) return std::unexpected(alive.error());
+  GRAPEVINE_TRY(CheckAlive(folder, generation_));
   if (!folders_.contains(folder)) return Fail(ErrorCode::kNotFound, "cannot list '{}': no such folder", folder);
   std::vector<std::string> names;
   const auto add = [&](const std::string& path) {
@@ -380,24 +373,22 @@ Result<std::vector<std::string>> SimulatedDisk::List(const std::string& folder) 
 
 Result<void> SimulatedDisk::MakeFolder(const std::string& folder) {
   if (folders_.contains(folder)) return CheckAlive(folder, generation_);
-  if (auto parent = MakeFolder(Parent(folder)); !parent) return parent;
-  const auto course = Begin("make the folder", folder, generation_);
-  if (!course) return std::unexpected(course.error());
-  if (*course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot make '{}': input/output error", folder);
+  GRAPEVINE_TRY(MakeFolder(Parent(folder)));
+  GRAPEVINE_ASSIGN(const auto& course, Begin("make the folder", folder, generation_));
+  if (course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot make '{}': input/output error", folder);
   folders_.insert(folder);
   return {};
 }
 
 Result<void> SimulatedDisk::SyncFolder(const std::string& folder) {
-  const auto course = Begin("sync the folder", folder, generation_);
-  if (!course) return std::unexpected(course.error());
-  if (*course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot sync the folder '{}': input/output error", folder);
+  GRAPEVINE_ASSIGN(const auto& course, Begin("sync the folder", folder, generation_));
+  if (course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot sync the folder '{}': input/output error", folder);
   unsynced_names_.erase(folder);
   return {};
 }
 
 Result<std::unique_ptr<base::FolderLock>> SimulatedDisk::LockFolder(const std::string& folder) {
-  if (auto alive = CheckAlive(folder, generation_); !alive) return std::unexpected(alive.error());
+  GRAPEVINE_TRY(CheckAlive(folder, generation_));
   if (!folders_.contains(folder)) return Fail(ErrorCode::kNotFound, "cannot lock '{}': no such folder", folder);
   if (!locked_.insert(folder).second) {
     return Fail(ErrorCode::kUnavailable, "'{}' is in use by another process: stop it, or choose another folder",
@@ -407,7 +398,7 @@ Result<std::unique_ptr<base::FolderLock>> SimulatedDisk::LockFolder(const std::s
 }
 
 Result<std::unique_ptr<base::KeyValueIndex>> SimulatedDisk::OpenIndex(const std::string& path) {
-  if (auto alive = CheckAlive(path, generation_); !alive) return std::unexpected(alive.error());
+  GRAPEVINE_TRY(CheckAlive(path, generation_));
   auto& content = indexes_[path];
   if (content == nullptr) content = std::make_shared<IndexContent>();
   return std::make_unique<OpenIndexObject>(*this, path, content);

@@ -62,9 +62,8 @@ Result<runtime::BackupOrder> FindPeerToBackUp(NodeTarget target, std::ostream& e
   }
   const bool is_configured = target.socket.empty() && target.folder.empty() && target.organization.empty();
   if (status.error().code != ErrorCode::kUnavailable || !is_configured) return std::unexpected(status.error());
-  const auto loaded = runtime::LoadConfiguration(target.config, runtime::ReadProcessEnvironment());
-  if (!loaded) return std::unexpected(loaded.error());
-  const config::Configuration& configuration = loaded->reading.configuration;
+  GRAPEVINE_ASSIGN(const auto& loaded, runtime::LoadConfiguration(target.config, runtime::ReadProcessEnvironment()));
+  const config::Configuration& configuration = loaded.reading.configuration;
   order.peer = configuration.id + " of " + configuration.organization;
   order.data_folder = configuration.data_folder;
   order.shared_folder = configuration.shared_folder;
@@ -76,26 +75,24 @@ Result<runtime::BackupOrder> FindPeerToBackUp(NodeTarget target, std::ostream& e
 Result<void> BecomeBackupOwner(runtime::ActingUser& user, const runtime::FolderOwner& owner,
                                const std::string& folder) {
   runtime::PosixFileSystem files;
-  if (auto made = files.MakeFolder(folder); !made) return made;
-  auto names = files.List(folder);
-  if (!names) return std::unexpected(names.error());
-  std::erase(*names, "lost+found");
-  if (names->empty() && lchown(folder.c_str(), owner.user, owner.group) == 0) chmod(folder.c_str(), S_IRWXU);
-  if (auto changed = user.Become(owner); !changed) return changed;
+  GRAPEVINE_TRY(files.MakeFolder(folder));
+  GRAPEVINE_ASSIGN(auto&& names, files.List(folder));
+  std::erase(names, "lost+found");
+  if (names.empty() && lchown(folder.c_str(), owner.user, owner.group) == 0) chmod(folder.c_str(), S_IRWXU);
+  GRAPEVINE_TRY(user.Become(owner));
   if (access(folder.c_str(), R_OK | W_OK | X_OK) == 0) return {};
   return Fail(ErrorCode::kDenied, "the peer's user {} cannot write to '{}': name a new folder that this user can reach",
               owner.name, folder);
 }
 
 Result<runtime::BackupReport> BackUpPeer(const BackupOptions& options, std::ostream& err) {
-  auto order = FindPeerToBackUp(options.target, err);
-  if (!order) return std::unexpected(order.error());
-  order->target = options.folder;
-  order->accepts_loss = options.accepts_loss;
-  order->progress = ShowBackupProgress(err, "copied");
+  GRAPEVINE_ASSIGN(auto&& order, FindPeerToBackUp(options.target, err));
+  order.target = options.folder;
+  order.accepts_loss = options.accepts_loss;
+  order.progress = ShowBackupProgress(err, "copied");
   runtime::ActingUser user;
-  if (const auto owner = runtime::FindOtherOwner(order->data_folder)) {
-    auto done = runtime::CheckBackupOrder(*order);
+  if (const auto owner = runtime::FindOtherOwner(order.data_folder)) {
+    auto done = runtime::CheckBackupOrder(order);
     if (done) done = BecomeBackupOwner(user, *owner, options.folder);
     if (!done) return std::unexpected(done.error());
   }
@@ -106,7 +103,7 @@ Result<runtime::BackupReport> BackUpPeer(const BackupOptions& options, std::ostr
   }
   const base::Handle mask([before = umask(S_IRWXG | S_IRWXO)] { umask(before); });
   runtime::PosixFileSystem files;
-  return runtime::MakeBackup(files, *order);
+  return runtime::MakeBackup(files, order);
 }
 
 Result<runtime::BackupReport> VerifyBackupAsOwner(const std::string& folder, std::ostream& err) {
@@ -114,7 +111,7 @@ Result<runtime::BackupReport> VerifyBackupAsOwner(const std::string& folder, std
   const auto owner =
       runtime::FindOtherOwner(runtime::OwnPartOf(folder)).or_else([&] { return runtime::FindOtherOwner(folder); });
   if (owner && runtime::BackupFolder::IsInterrupted(folder)) {
-    if (const auto changed = user.Become(*owner); !changed) return std::unexpected(changed.error());
+    GRAPEVINE_TRY(user.Become(*owner));
   }
   runtime::PosixFileSystem files;
   return runtime::VerifyBackup(files, folder, ShowBackupProgress(err, "verified"));
@@ -128,31 +125,31 @@ Result<void> RunBackup(BackupOptions options, CommandContext& context) {
                 error ? error.message() : "no name");
   }
   options.folder = folder;
-  const auto report = options.verifies ? VerifyBackupAsOwner(folder, context.err) : BackUpPeer(options, context.err);
-  if (!report) return std::unexpected(report.error());
-  const runtime::BackupContents& contents = report->contents;
+  GRAPEVINE_ASSIGN(const auto& report,
+                   options.verifies ? VerifyBackupAsOwner(folder, context.err) : BackUpPeer(options, context.err));
+  const runtime::BackupContents& contents = report.contents;
   std::uint64_t bytes = 0;
   for (const auto& [path, file] : contents.files) bytes += file.size;
   json answer = {{"folder", options.folder},
                  {"peer", contents.peer},
                  {"began", contents.began},
                  {"bytes", bytes},
-                 {"copiedBytes", report->copied_bytes},
+                 {"copiedBytes", report.copied_bytes},
                  {"verified", options.verifies},
                  {"channels", json::array()},
-                 {"unchecked", report->unchecked},
-                 {"warnings", report->warnings}};
+                 {"unchecked", report.unchecked},
+                 {"warnings", report.warnings}};
   std::string lines;
   for (const auto& [name, channel] : contents.channels) {
     answer["channels"].push_back({{"channel", name}, {"height", channel.height}});
     lines += fmt::format("channel {}: height {}\n", Printable(name), channel.height);
   }
-  for (const std::string& part : report->unchecked) lines += fmt::format("not checked: {}\n", Printable(part));
-  for (const std::string& warning : report->warnings) fmt::print(context.err, "Warning: {}\n", Printable(warning));
+  for (const std::string& part : report.unchecked) lines += fmt::format("not checked: {}\n", Printable(part));
+  for (const std::string& warning : report.warnings) fmt::print(context.err, "Warning: {}\n", Printable(warning));
   return PrintAnswer(options.target, answer, context.out, [&](const json&) {
     fmt::print(context.out, "{}{} has {} as of {}: {}, {}\n", lines, options.folder, Printable(contents.peer),
                Printable(contents.began), BackupMegabytes(bytes),
-               options.verifies ? "verified" : BackupMegabytes(report->copied_bytes) + " copied");
+               options.verifies ? "verified" : BackupMegabytes(report.copied_bytes) + " copied");
   });
 }
 

@@ -12,26 +12,22 @@ using base::Result;
 using ledger::ReadState;
 
 Result<BlockSequence> BlockSequence::Open(base::FileSystem& files, const std::string& folder) {
-  const auto numbers = ledger::ListBlockFiles(files, folder);
-  if (!numbers) return std::unexpected(numbers.error());
+  GRAPEVINE_ASSIGN(const auto& numbers, ledger::ListBlockFiles(files, folder));
   std::vector<std::string> paths;
-  for (const std::uint64_t number : *numbers) paths.push_back(ledger::BlockFilePath(folder, number));
+  for (const std::uint64_t number : numbers) paths.push_back(ledger::BlockFilePath(folder, number));
   BlockSequence sequence(files, std::move(paths));
   for (const std::string& path : sequence.paths_) {
-    const auto file = ledger::OpenBlockFile(files, path);
-    if (!file) return std::unexpected(file.error());
-    const auto size = (*file)->Size();
-    if (!size) return std::unexpected(size.error());
-    sequence.total_bytes_ += *size;
+    GRAPEVINE_ASSIGN(const auto& file, ledger::OpenBlockFile(files, path));
+    GRAPEVINE_ASSIGN(const auto& size, file->Size());
+    sequence.total_bytes_ += size;
   }
   return sequence;
 }
 
 Result<void> BlockSequence::OpenNext() {
-  auto file = ledger::OpenBlockFile(*files_, paths_[next_path_]);
-  if (!file) return std::unexpected(file.error());
+  GRAPEVINE_ASSIGN(auto&& file, ledger::OpenBlockFile(*files_, paths_[next_path_]));
   if (reader_) bytes_before_ += reader_->offset();
-  reader_.emplace(std::move(*file), 0, ledger::BlockFilesLimits{}.max_record_bytes);
+  reader_.emplace(std::move(file), 0, ledger::BlockFilesLimits{}.max_record_bytes);
   ++next_path_;
   return {};
 }
@@ -40,36 +36,34 @@ Result<std::optional<base::Bytes>> BlockSequence::Next() {
   for (;;) {
     if (!reader_) {
       if (next_path_ == paths_.size()) return std::nullopt;
-      if (auto opened = OpenNext(); !opened) return std::unexpected(opened.error());
+      GRAPEVINE_TRY(OpenNext());
     }
-    const auto record = reader_->Next();
-    if (!record) return std::unexpected(record.error());
+    GRAPEVINE_ASSIGN(const auto& record, reader_->Next());
     const bool is_last_file = next_path_ == paths_.size();
-    if (record->state == ReadState::kRecord) {
-      if (height_ == 0 && record->block.header.number != 0) {
+    if (record.state == ReadState::kRecord) {
+      if (height_ == 0 && record.block.header.number != 0) {
         return base::Fail(ErrorCode::kInvalid,
                           "'{}' begins with block {}: only a chain from block 0 on can be validated", paths_.front(),
-                          record->block.header.number);
+                          record.block.header.number);
       }
-      if (auto linked = ledger::CheckLink(record->block, height_, previous_hash_); !linked) {
-        refused_ = base::Bytes(ledger::SerializeBlock(record->block));
-        return base::Wrap(linked.error(), "'{}', offset {}", paths_[next_path_ - 1], record->offset);
+      if (auto linked = ledger::CheckLink(record.block, height_, previous_hash_); !linked) {
+        refused_ = base::Bytes(ledger::SerializeBlock(record.block));
+        return base::Wrap(linked.error(), "'{}', offset {}", paths_[next_path_ - 1], record.offset);
       }
       ++height_;
-      previous_hash_ = record->block.header.Hash().ToString();
-      return base::Bytes(ledger::SerializeBlock(record->block));
+      previous_hash_ = record.block.header.Hash().ToString();
+      return base::Bytes(ledger::SerializeBlock(record.block));
     }
-    const bool ends =
-        record->state == ReadState::kEnd || (record->state == ReadState::kIncomplete && record->plausible);
+    const bool ends = record.state == ReadState::kEnd || (record.state == ReadState::kIncomplete && record.plausible);
     if (ends && is_last_file) {
-      unfinished_bytes_ = total_bytes_ - bytes_before_ - record->offset;
+      unfinished_bytes_ = total_bytes_ - bytes_before_ - record.offset;
       return std::nullopt;
     }
-    if (record->state != ReadState::kEnd) {
-      return base::Fail(ErrorCode::kCorrupt, "'{}' is damaged at offset {}: {}", paths_[next_path_ - 1], record->offset,
-                        record->problem);
+    if (record.state != ReadState::kEnd) {
+      return base::Fail(ErrorCode::kCorrupt, "'{}' is damaged at offset {}: {}", paths_[next_path_ - 1], record.offset,
+                        record.problem);
     }
-    if (auto opened = OpenNext(); !opened) return std::unexpected(opened.error());
+    GRAPEVINE_TRY(OpenNext());
   }
 }
 

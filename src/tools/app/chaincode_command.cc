@@ -55,10 +55,9 @@ struct ChaincodeCaller {
 };
 
 Result<std::string> FindOnlyChannel(PeerClient& peer) {
-  const auto names = ListPeerChannels(peer);
-  if (!names) return std::unexpected(names.error());
-  if (names->size() == 1) return names->front();
-  return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(*names, ", "));
+  GRAPEVINE_ASSIGN(const auto& names, ListPeerChannels(peer));
+  if (names.size() == 1) return names.front();
+  return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(names, ", "));
 }
 
 Result<ChaincodeRequest> CompleteRequest(const ChaincodeOptions& options) {
@@ -96,9 +95,8 @@ void PrintResult(const ChaincodeCaller& caller, const std::string& result, json 
 }
 
 Result<void> QueryChaincode(const ChaincodeCaller& caller) {
-  const auto result = caller.peer.Evaluate(caller.request);
-  if (!result) return std::unexpected(result.error());
-  PrintResult(caller, *result, json::object());
+  GRAPEVINE_ASSIGN(const auto& result, caller.peer.Evaluate(caller.request));
+  PrintResult(caller, result, json::object());
   return {};
 }
 
@@ -108,42 +106,39 @@ Result<void> InvokeChaincode(const ChaincodeCaller& caller) {
     notice.emplace(UnknownTransactionAdvice(caller.request.channel, id));
   };
   if (caller.options.skips_waiting) {
-    const auto submitted = caller.peer.SubmitWithoutWaiting(caller.request, watch);
-    if (!submitted) return std::unexpected(submitted.error());
-    PrintResult(caller, submitted->result, {{"id", submitted->id}});
-    if (!caller.options.json) fmt::print(caller.context.err, "transaction {} is submitted\n", submitted->id);
+    GRAPEVINE_ASSIGN(const auto& submitted, caller.peer.SubmitWithoutWaiting(caller.request, watch));
+    PrintResult(caller, submitted.result, {{"id", submitted.id}});
+    if (!caller.options.json) fmt::print(caller.context.err, "transaction {} is submitted\n", submitted.id);
     return {};
   }
-  const auto committed = caller.peer.Submit(caller.request, watch);
-  if (!committed) return std::unexpected(committed.error());
-  const auto code = static_cast<std::uint8_t>(committed->code);
+  GRAPEVINE_ASSIGN(const auto& committed, caller.peer.Submit(caller.request, watch));
+  const auto code = static_cast<std::uint8_t>(committed.code);
   if (code == 0 || caller.options.json) {
-    PrintResult(caller, committed->result,
-                {{"id", committed->id},
-                 {"block", committed->block},
+    PrintResult(caller, committed.result,
+                {{"id", committed.id},
+                 {"block", committed.block},
                  {"valid", code == 0},
                  {"codeName", validation::CodeName(code)}});
   }
   if (code != 0) {
-    return Fail(ErrorCode::kInvalid, "transaction {} is invalid in block {}, {}", committed->id, committed->block,
-                DescribeInvalid(caller.peer, caller.chosen, caller.request.channel, committed->id, code));
+    return Fail(ErrorCode::kInvalid, "transaction {} is invalid in block {}, {}", committed.id, committed.block,
+                DescribeInvalid(caller.peer, caller.chosen, caller.request.channel, committed.id, code));
   }
   if (!caller.options.json)
-    fmt::print(caller.context.err, "transaction {} is valid in block {}\n", committed->id, committed->block);
+    fmt::print(caller.context.err, "transaction {} is valid in block {}\n", committed.id, committed.block);
   return {};
 }
 
 Result<void> ShowTransactionOutcome(const ChaincodeCaller& caller) {
   const std::string id = Printable(caller.options.transaction_id);
-  const auto found = caller.peer.FindOutcome(caller.request.channel, caller.options.transaction_id);
-  if (!found) return std::unexpected(found.error());
-  if (!*found) {
+  GRAPEVINE_ASSIGN(const auto& found, caller.peer.FindOutcome(caller.request.channel, caller.options.transaction_id));
+  if (!found) {
     return Fail(ErrorCode::kNotFound,
                 "{} has no transaction {} in channel {}. It may still come while the peer is behind, or the ordering "
                 "service is not at work",
                 caller.peer.profile().address, id, caller.request.channel);
   }
-  const auto code = static_cast<std::uint8_t>(**found);
+  const auto code = static_cast<std::uint8_t>(*found);
   if (caller.options.json) {
     fmt::print(caller.context.out, "{}\n",
                PrintableJson({{"id", id}, {"valid", code == 0}, {"codeName", validation::CodeName(code)}}));
@@ -195,45 +190,40 @@ Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
     const auto info = CallNode(target, kAdminGetInfo, CompactJson({{"channel", caller.request.channel}}));
     if (info) executed = info->value("chaincodes", json());
   }
-  auto status = DescribeChaincodeStatus(caller.peer, caller.request.channel, caller.request.chaincode, executed);
-  if (!status) return std::unexpected(status.error());
+  GRAPEVINE_ASSIGN(auto&& status,
+                   DescribeChaincodeStatus(caller.peer, caller.request.channel, caller.request.chaincode, executed));
   const json builds = ReadDevBuilds(FindCalledNetwork(caller.options.client, caller.chosen));
-  for (json& one : (*status)["chaincodes"]) {
+  for (json& one : status["chaincodes"]) {
     AddStatusDetails(caller.peer, caller.request.channel, !caller.request.chaincode.empty(), one);
     if (const auto build = builds.find(one.value("name", "")); build != builds.end()) one["build"] = *build;
   }
-  caller.options.json ? fmt::print(caller.context.out, "{}\n", PrintableJson(*status))
-                      : PrintChaincodeStatus(*status, caller.context.out);
+  caller.options.json ? fmt::print(caller.context.out, "{}\n", PrintableJson(status))
+                      : PrintChaincodeStatus(status, caller.context.out);
   return {};
 }
 
 using ChaincodeAction = Result<void> (*)(const ChaincodeCaller& caller);
 
 Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction action, CommandContext& context) {
-  auto request = CompleteRequest(options);
-  if (!request) return std::unexpected(request.error());
+  GRAPEVINE_ASSIGN(auto&& request, CompleteRequest(options));
   ClientArguments client = options.client;
-  client.channel = request->channel;
-  client.chaincode = request->chaincode;
+  client.channel = request.channel;
+  client.chaincode = request.chaincode;
   client.only_reads = action != &InvokeChaincode;
-  const auto chosen =
-      ChooseClient(client, runtime::ReadProcessEnvironment(), action == &ShowChaincodeStatus ? "Admin" : "User1");
-  if (!chosen) return std::unexpected(chosen.error());
+  GRAPEVINE_ASSIGN(const auto& chosen, ChooseClient(client, runtime::ReadProcessEnvironment(),
+                                                    action == &ShowChaincodeStatus ? "Admin" : "User1"));
   runtime::EventLoop loop;
   runtime::WorkerPool workers(loop, 1);
   Waiter waiter(loop);
-  const auto peer = PeerClient::Connect(waiter, workers, chosen->profile);
-  if (!peer) return std::unexpected(peer.error());
-  if (request->channel.empty()) {
-    const auto channel = chosen->channel.empty() ? FindOnlyChannel(**peer) : chosen->channel;
-    if (!channel) return std::unexpected(channel.error());
-    request->channel = *channel;
+  GRAPEVINE_ASSIGN(const auto& peer, PeerClient::Connect(waiter, workers, chosen.profile));
+  if (request.channel.empty()) {
+    GRAPEVINE_ASSIGN(request.channel, chosen.channel.empty() ? FindOnlyChannel(*peer) : chosen.channel);
   }
-  const auto network = options.function.empty() ? std::nullopt : FindCalledNetwork(client, *chosen);
+  const auto network = options.function.empty() ? std::nullopt : FindCalledNetwork(client, chosen);
   if (network && action == &InvokeChaincode) NameGuessedNetwork(client.folder, context.err);
-  Result<void> done = action(
-      {.peer = **peer, .chosen = *chosen, .options = options, .request = std::move(*request), .context = context});
-  if (network && !(*peer)->last_id().empty()) ExplainDevCall(*network, (*peer)->last_id(), done, context.err);
+  Result<void> done =
+      action({.peer = *peer, .chosen = chosen, .options = options, .request = std::move(request), .context = context});
+  if (network && !peer->last_id().empty()) ExplainDevCall(*network, peer->last_id(), done, context.err);
   const json builds = ReadDevBuilds(network);
   for (const auto& [name, build] : builds.items()) {
     const std::string message = build.value("message", "");

@@ -45,13 +45,12 @@ Result<json> OrderJoin(ChannelOptions options) {
     return base::Fail(base::ErrorCode::kInvalid,
                       "name the channel's genesis block with -b, or a snapshot with --snapshot");
   }
-  const auto block = runtime::ReadFile(options.block, "the channel's genesis or configuration block");
-  if (!block) return std::unexpected(block.error());
-  return CallNode(options.target, kAdminJoin, *block);
+  GRAPEVINE_ASSIGN(const auto& block, runtime::ReadFile(options.block, "the channel's genesis or configuration block"));
+  return CallNode(options.target, kAdminJoin, block);
 }
 
 Result<void> Join(const ChannelOptions& options, std::ostream& out) {
-  if (auto own = CheckOwnPeer(options.target); !own) return own;
+  GRAPEVINE_TRY(CheckOwnPeer(options.target));
   return PrintAnswer(options.target, OrderJoin(options), out, [&](const json& joined) {
     fmt::print(out, "joined channel {}: height {}\n", joined.value("channel", ""), joined.value("height", 0));
     if (joined.contains("notice")) fmt::print(out, "note: {}\n", Printable(joined.value("notice", "")));
@@ -71,9 +70,8 @@ Result<void> List(const ChannelOptions& options, std::ostream& out) {
 
 Result<void> GetInfo(const ChannelOptions& options, std::ostream& out) {
   LedgerSource source(options.target);
-  const auto target = source.WithChannel();
-  if (!target) return std::unexpected(target.error());
-  return PrintAnswer(*target, source.Call(kAdminGetInfo, {{"channel", target->channel}}), out, [&](const json& info) {
+  GRAPEVINE_ASSIGN(const auto& target, source.WithChannel());
+  return PrintAnswer(target, source.Call(kAdminGetInfo, {{"channel", target.channel}}), out, [&](const json& info) {
     // The line of Fabric's command, for scripts that read it.
     fmt::print(out, "Blockchain info: {{\"height\":{},\"currentBlockHash\":\"{}\",\"previousBlockHash\":\"{}\"}}\n",
                info.value("height", 0), info.value("currentBlockHash", ""), info.value("previousBlockHash", ""));
@@ -83,16 +81,15 @@ Result<void> GetInfo(const ChannelOptions& options, std::ostream& out) {
 Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
   LedgerSource source(options.target);
   const auto target = source.WithChannel();
-  const auto block = target ? source.Fetch(options.position) : std::unexpected(target.error());
-  if (!block) return std::unexpected(block.error());
+  GRAPEVINE_ASSIGN(const auto& block, target ? source.Fetch(options.position) : std::unexpected(target.error()));
   const std::string path =
       options.output.empty() ? fmt::format("{}_{}.block", target->channel, options.position) : options.output;
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
-  file.write(block->data(), static_cast<std::streamsize>(block->size()));
+  file.write(block.data(), static_cast<std::streamsize>(block.size()));
   file.close();
   if (!file) return base::Fail(base::ErrorCode::kIo, "cannot write the block to '{}'", path);
   if (options.target.json) {
-    fmt::print(out, "{}\n", PrintableJson({{"file", path}, {"bytes", block->size()}}));
+    fmt::print(out, "{}\n", PrintableJson({{"file", path}, {"bytes", block.size()}}));
   } else {
     fmt::print(out, "block {} of channel {} is in {}\n", options.position, target->channel, path);
   }
@@ -100,14 +97,14 @@ Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
 }
 
 Result<void> Leave(const ChannelOptions& options, std::ostream& out) {
-  if (auto own = CheckOwnPeer(options.target); !own) return own;
+  GRAPEVINE_TRY(CheckOwnPeer(options.target));
   return PrintAnswer(options.target, CallNode(options.target, kAdminLeave, ForChannel(options)), out, [&](const json&) {
     fmt::print(out, "left channel {}; its ledger stays on the disk\n", options.target.channel);
   });
 }
 
 Result<void> DismissDispute(const ChannelOptions& options, std::ostream& out) {
-  if (auto own = CheckOwnPeer(options.target); !own) return own;
+  GRAPEVINE_TRY(CheckOwnPeer(options.target));
   return PrintAnswer(options.target, CallNode(options.target, kAdminDismissDispute, ForChannel(options)), out,
                      [&](const json& answer) {
                        fmt::print(out, "channel {} {}\n", options.target.channel,

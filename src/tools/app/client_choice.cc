@@ -67,9 +67,8 @@ ClientProfile WithConnectionProfile(const ClientArguments& arguments, const base
 
 Result<ClientProfile> ProfileOfOptions(const ClientArguments& arguments) {
   if (arguments.connection_profile.empty()) return arguments.given;
-  const auto text = runtime::ReadFile(arguments.connection_profile, "the connection profile");
-  if (!text) return std::unexpected(text.error());
-  return project::ReadYaml(*text, arguments.connection_profile, std::bind_front(WithConnectionProfile, arguments));
+  GRAPEVINE_ASSIGN(const auto& text, runtime::ReadFile(arguments.connection_profile, "the connection profile"));
+  return project::ReadYaml(text, arguments.connection_profile, std::bind_front(WithConnectionProfile, arguments));
 }
 
 // Relative paths count from FABRIC_CFG_PATH on, as in Fabric, unless they lead somewhere from the working folder.
@@ -137,9 +136,8 @@ Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArgument
       std::ranges::find(plan.peers, chosen.profile.address, [&](const DevNode& one) { return plan.Address(one.port); });
   std::string msp_id = addressed == plan.peers.end() ? "" : addressed->msp_id;
   if (!arguments.organization.empty()) {
-    const auto named = FindDevOrganization(plan, arguments.organization);
-    if (!named) return std::unexpected(named.error());
-    msp_id = (*named)->msp_id;
+    GRAPEVINE_ASSIGN(const auto& named, FindDevOrganization(plan, arguments.organization));
+    msp_id = named->msp_id;
   }
   if (!chosen.profile.address.empty() && addressed == plan.peers.end()) return {};
   if (msp_id.empty() && !arguments.user.empty()) msp_id = FindHomeOfUser(network, arguments.user);
@@ -216,13 +214,12 @@ void AddProfileOptions(CLI::App& command, ClientArguments& client) {
 Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtime::ProcessEnvironment& environment,
                                   const std::string& default_user) {
   const bool names_network = !arguments.folder.empty() || !arguments.organization.empty() || !arguments.user.empty();
-  const auto given = ProfileOfOptions(arguments);
-  if (!given) return std::unexpected(given.error());
-  ChosenClient chosen{.profile = *given, .channel = {}, .admin_socket = {}};
+  GRAPEVINE_ASSIGN(const auto& given, ProfileOfOptions(arguments));
+  ChosenClient chosen{.profile = given, .channel = {}, .admin_socket = {}};
   ClientProfile variables = ProfileOfVariables(environment);
   // The keys of one organisation are of no use with the connection profile of another.
-  const bool has_profile_id = given->msp_id != arguments.given.msp_id;
-  if (has_profile_id && !variables.msp_id.empty() && variables.msp_id != given->msp_id) variables.msp_folder.clear();
+  const bool has_profile_id = given.msp_id != arguments.given.msp_id;
+  if (has_profile_id && !variables.msp_id.empty() && variables.msp_id != given.msp_id) variables.msp_folder.clear();
   if (!arguments.connection_profile.empty()) variables.server_name.clear();
   if (!names_network && arguments.config.empty()) FillIn(chosen.profile, variables);
   chosen.has_named_peer = !chosen.profile.address.empty();
@@ -236,8 +233,7 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
     if (!network && (names_network || is_unclear)) return std::unexpected(network.error());
     if (network) {
       const std::string preset = FindPresetOrganization(*network, environment);
-      if (auto found = ChooseInNetwork(*network, arguments, preset, default_user, chosen); !found)
-        return std::unexpected(found.error());
+      GRAPEVINE_TRY(ChooseInNetwork(*network, arguments, preset, default_user, chosen));
     }
   }
   if (chosen.admin_socket.empty()) {
@@ -249,7 +245,7 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   }
   if (chosen.profile.address.empty()) {
     if (arguments.config.empty() && FindRunningNetwork(arguments.folder, NetworkStage::kStartingOrReady)) {
-      if (const auto ready = FindRunningNetwork(arguments.folder); !ready) return std::unexpected(ready.error());
+      GRAPEVINE_TRY(FindRunningNetwork(arguments.folder));
     }
     return Fail(ErrorCode::kNotFound,
                 "which peer? Start a network with `grapevine dev`, or name a peer's core.yaml with --config, or a peer "
@@ -263,11 +259,10 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   if (is_plain) chosen.profile.tls_root_file = chosen.profile.tls_root_pem = "";
   if (needs_tls && !chosen.profile.has_tls())
     return Fail(ErrorCode::kNotFound, "grpcs:// needs the peer's TLS CA: set --tls-root");
-  const bool is_named = names_network || !(arguments.config + given->address).empty();
+  const bool is_named = names_network || !(arguments.config + given.address).empty();
   if (!is_named && !arguments.only_reads) {
     const std::string& address = chosen.profile.address;
-    if (auto meant = CheckForkIsNotMeant(address, "--address " + address, !chosen.channel.empty()); !meant)
-      return std::unexpected(meant.error());
+    GRAPEVINE_TRY(CheckForkIsNotMeant(address, "--address " + address, !chosen.channel.empty()));
   }
   chosen.profile.token = FindUserToken(arguments.config, environment);
   return chosen;

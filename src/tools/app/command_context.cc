@@ -55,14 +55,12 @@ void AddChannelOption(CLI::App& command, NodeTarget& target) {
 }
 
 Result<NodeTarget> ChooseChannel(NodeTarget target) {
-  const auto peer = ChoosePeer(target);
-  if (!peer) return std::unexpected(peer.error());
-  target.socket = peer->socket;
-  if (target.channel.empty()) target.channel = peer->channel;
+  GRAPEVINE_ASSIGN(const auto& peer, ChoosePeer(target));
+  target.socket = peer.socket;
+  if (target.channel.empty()) target.channel = peer.channel;
   if (!target.channel.empty()) return target;
-  const auto joined = CallNode(target, kAdminChannels, "{}");
-  if (!joined) return std::unexpected(joined.error());
-  const auto channels = joined->value("channels", std::vector<std::string>());
+  GRAPEVINE_ASSIGN(const auto& joined, CallNode(target, kAdminChannels, "{}"));
+  const auto channels = joined.value("channels", std::vector<std::string>());
   if (channels.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel");
   if (channels.size() > 1) {
     return Fail(ErrorCode::kInvalid, "name the channel with -c: the peer is in {}", fmt::join(channels, ", "));
@@ -72,16 +70,13 @@ Result<NodeTarget> ChooseChannel(NodeTarget target) {
 }
 
 Result<std::unique_ptr<AdminClient>> ConnectTo(const NodeTarget& target) {
-  const auto peer = ChoosePeer(target);
-  if (!peer) return std::unexpected(peer.error());
+  GRAPEVINE_ASSIGN(const auto& peer, ChoosePeer(target));
   constexpr unsigned kWaitSeconds = 2;
-  return AdminClient::Connect(peer->socket, std::chrono::seconds(target.wait.value_or(kWaitSeconds)));
+  return AdminClient::Connect(peer.socket, std::chrono::seconds(target.wait.value_or(kWaitSeconds)));
 }
 
 Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::string request, base::Duration timeout) {
-  const auto response = client.Call(method, base::Bytes(std::move(request)), timeout);
-  if (!response) return std::unexpected(response.error());
-  const base::ByteView text = *response;
+  GRAPEVINE_ASSIGN(const base::ByteView text, client.Call(method, base::Bytes(std::move(request)), timeout));
   auto parsed = nlohmann::json::parse(text.begin(), text.end(), nullptr, false);
   if (!parsed.is_object()) return Fail(ErrorCode::kInternal, "the peer's answer is not JSON");
   return parsed;
@@ -89,9 +84,8 @@ Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::st
 
 Result<nlohmann::json> CallNode(const NodeTarget& target, const char* method, std::string request,
                                 base::Duration timeout) {
-  const auto client = ConnectTo(target);
-  if (!client) return std::unexpected(client.error());
-  return CallNode(**client, method, std::move(request), timeout);
+  GRAPEVINE_ASSIGN(const auto& client, ConnectTo(target));
+  return CallNode(*client, method, std::move(request), timeout);
 }
 
 Result<void> PrintAnswer(const NodeTarget& target, const Result<nlohmann::json>& answer, std::ostream& out,

@@ -37,12 +37,10 @@ struct DevArguments {
 };
 
 Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out) {
-  const auto network = FindRunningNetwork(arguments.options.wishes.folder);
-  if (!network) return std::unexpected(network.error());
-  const auto organization = FindDevOrganization(network->plan, arguments.organization);
-  if (!organization) return std::unexpected(organization.error());
+  GRAPEVINE_ASSIGN(const auto& network, FindRunningNetwork(arguments.options.wishes.folder));
+  GRAPEVINE_ASSIGN(const auto& organization, FindDevOrganization(network.plan, arguments.organization));
   nlohmann::json object;
-  for (const auto& [name, value] : VariablesOf(network->layout, network->plan, **organization)) {
+  for (const auto& [name, value] : VariablesOf(network.layout, network.plan, *organization)) {
     object[name] = value;
     if (!arguments.json) fmt::print(out, "export {}={}\n", name, base::QuoteForShell(value));
   }
@@ -52,11 +50,10 @@ Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out)
 
 Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, const std::string& request,
                             const CommandContext& context) {
-  if (auto own = CheckOwnNetwork(arguments.options.wishes.folder); !own) return own;
+  GRAPEVINE_TRY(CheckOwnNetwork(arguments.options.wishes.folder));
   NameGuessedNetwork(arguments.options.wishes.folder, context.err);
-  const auto answer = CallRunningNetwork(arguments.options.wishes.folder, method, request);
-  if (!answer) return std::unexpected(answer.error());
-  context.out << *answer;
+  GRAPEVINE_ASSIGN(const auto& answer, CallRunningNetwork(arguments.options.wishes.folder, method, request));
+  context.out << answer;
   return {};
 }
 
@@ -70,17 +67,15 @@ Result<void> WishFork(DevArguments& arguments) {
   arguments.forked_peer.only_reads = true;
   arguments.forked_peer.channel = fork.channel;
   fork.choose_peer = [client = arguments.forked_peer]() -> Result<ClientProfile> {
-    const auto chosen = ChooseClient(client, runtime::ReadProcessEnvironment(), "User1");
-    if (!chosen) return std::unexpected(chosen.error());
-    return chosen->profile;
+    GRAPEVINE_ASSIGN(const auto& chosen, ChooseClient(client, runtime::ReadProcessEnvironment(), "User1"));
+    return chosen.profile;
   };
   return {};
 }
 
 Result<int> StartDevNetwork(DevArguments& arguments, const CommandContext& context) {
   DevNetworkOptions& options = arguments.options;
-  if (auto wished = arguments.forks ? WishFork(arguments) : Result<void>(); !wished)
-    return std::unexpected(wished.error());
+  GRAPEVINE_TRY(arguments.forks ? WishFork(arguments) : Result<void>());
   if (!arguments.block_time.empty()) {
     const auto time = base::ParseDuration(arguments.block_time);
     if (!time || base::LacksUnit(arguments.block_time) || *time <= base::Duration::zero()) {
@@ -217,7 +212,7 @@ struct NewProjectOptions {
 };
 
 Result<void> MakeNewProject(const NewProjectOptions& options, std::ostream& out) {
-  if (auto written = project::WriteStarter(options.folder, options.language); !written) return written;
+  GRAPEVINE_TRY(project::WriteStarter(options.folder, options.language));
   fmt::print(out,
              "Wrote the chaincode `assets` and its test. Next:\n\n  cd {}\n  {} test\n  grapevine dev --chaincode "
              "assets=. --couchdb\n",
@@ -260,9 +255,8 @@ void AddDevUserCommand(CLI::App& dev, const std::shared_ptr<DevArguments>& argum
   revoke->footer("Example:\n  grapevine dev user revoke alice");
   for (const auto& entry : {std::pair(add, kDevAddUser), std::pair(revoke, kDevRevokeUser)}) {
     context.OnRun(*entry.first, [&context, arguments, method = entry.second]() -> Result<void> {
-      const auto encoded = EncodeUserRequest(arguments->user);
-      if (!encoded) return std::unexpected(encoded.error());
-      return CallDevNetwork(*arguments, method, *encoded, context);
+      GRAPEVINE_ASSIGN(const auto& encoded, EncodeUserRequest(arguments->user));
+      return CallDevNetwork(*arguments, method, encoded, context);
     });
   }
 }

@@ -27,16 +27,14 @@ struct DevControlOptions {
 };
 
 Result<void> HoldDevBlocks(const DevControlOptions& options, std::ostream& out) {
-  const auto answer = CallRunningNetwork(options.folder, kDevHold, {});
-  if (!answer) return std::unexpected(answer.error());
-  out << *answer;
+  GRAPEVINE_ASSIGN(const auto& answer, CallRunningNetwork(options.folder, kDevHold, {}));
+  out << answer;
   return {};
 }
 
 Result<void> PrintCutBlocks(const DevControlOptions& options, const char* method, std::ostream& out) {
-  const auto answer = CallRunningNetwork(options.folder, method, {});
-  if (!answer) return std::unexpected(answer.error());
-  const json cut = json::parse(*answer, nullptr, false);
+  GRAPEVINE_ASSIGN(const auto& answer, CallRunningNetwork(options.folder, method, {}));
+  const json cut = json::parse(answer, nullptr, false);
   if (!cut.contains("blocks")) return base::Fail(base::ErrorCode::kInvalid, "the network's answer cannot be read");
   if (options.wants_json) {
     fmt::print(out, "{}\n", PrintableJson(cut));
@@ -60,11 +58,10 @@ Result<void> ReleaseDevBlocks(const DevControlOptions& options, std::ostream& ou
 }
 
 Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out) {
-  const auto networks = ListRunningNetworks();
-  if (!networks) return std::unexpected(networks.error());
+  GRAPEVINE_ASSIGN(const auto& networks, ListRunningNetworks());
   auto list = json::array();
   TextTable table = {{"FOLDER", "PID", "PEER", "CHANNELS", "CHAINCODES", "PAGE"}};
-  for (const RunningNetwork& network : *networks) {
+  for (const RunningNetwork& network : networks) {
     const DevPlan& plan = network.plan;
     std::vector<std::string> channels;
     std::set<std::string> chaincodes;
@@ -90,7 +87,7 @@ Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out
   }
   if (options.wants_json) {
     fmt::print(out, "{}\n", PrintableJson(list));
-  } else if (networks->empty()) {
+  } else if (networks.empty()) {
     out << "No development network runs\n";
   } else {
     PrintRows(table, out);
@@ -100,17 +97,15 @@ Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out
 
 Result<std::vector<RunningNetwork>> ChooseDevNetworks(const DevControlOptions& options) {
   if (options.is_for_all) return ListRunningNetworks(NetworkStage::kStartingOrReady);
-  const auto network = FindRunningNetwork(options.folder, NetworkStage::kStartingOrReady);
-  if (!network) return std::unexpected(network.error());
-  return std::vector<RunningNetwork>{*network};
+  GRAPEVINE_ASSIGN(const auto& network, FindRunningNetwork(options.folder, NetworkStage::kStartingOrReady));
+  return std::vector<RunningNetwork>{network};
 }
 
 // A network that cannot be stopped does not keep the others running.
 Result<void> StopDevNetworks(const DevControlOptions& options, std::ostream& out) {
-  const auto networks = ChooseDevNetworks(options);
-  if (!networks) return std::unexpected(networks.error());
+  GRAPEVINE_ASSIGN(const auto& networks, ChooseDevNetworks(options));
   Result<void> outcome;
-  for (const RunningNetwork& network : *networks) {
+  for (const RunningNetwork& network : networks) {
     if (auto stopped = StopRunningNetwork(network); stopped) {
       fmt::print(out, "Stopped the network in {}\n", Printable(network.layout.root));
     } else {

@@ -41,11 +41,10 @@ Result<json> DescribeExplored(const std::string& only, const LedgerQuestion& que
 }
 
 Result<json> AnswerRemotely(const LedgerView& view, const LedgerQuestion& question, PeerClient& peer) {
-  const auto remote = RemoteLedger::Open(peer, question.channel, question.height);
-  if (!remote) return std::unexpected(remote.error());
-  return view.answer({.blocks = **remote,
+  GRAPEVINE_ASSIGN(const auto& remote, RemoteLedger::Open(peer, question.channel, question.height));
+  return view.answer({.blocks = *remote,
                       .bounds = kRemoteBounds,
-                      .remote = remote->get(),
+                      .remote = remote.get(),
                       .delivered_sets = DeliveredPrivateSets(peer, question.channel)},
                      question);
 }
@@ -72,7 +71,7 @@ base::Result<void> Explore(const ExploreOptions& options, std::ostream& out) {
   const PeerJob check{.profile = chosen->profile,
                       .run = std::bind_front(DescribeExplored, options.client.channel, LedgerQuestion()),
                       .reuses_connection = true};
-  if (auto checked = routes.TryJob(waiter, check); !checked) return checked;
+  GRAPEVINE_TRY(routes.TryJob(waiter, check));
   const auto add = [&](const char* name, const auto& answer) {
     routes.AddJob(name, [&chosen, answer](const base::HttpRequest&, const LedgerQuestion& question) {
       return PeerJob{.profile = chosen->profile, .run = std::bind_front(answer, question), .reuses_connection = true};

@@ -57,12 +57,11 @@ void PrintImportJson(const runtime::FabricImport& done, const std::string& to, s
 
 // Says what was taken over and what not.
 base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
-  const auto loaded = runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment());
-  if (!loaded) return std::unexpected(loaded.error());
-  const auto& configuration = loaded->reading.configuration;
+  GRAPEVINE_ASSIGN(const auto& loaded, runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment()));
+  const auto& configuration = loaded.reading.configuration;
   runtime::ActingUser user;
   if (const auto owner = runtime::FindOtherOwner(configuration.data_folder)) {
-    if (auto changed = user.Become(*owner); !changed) return changed;
+    GRAPEVINE_TRY(user.Become(*owner));
     runtime::ActingUser::KeepReading();  // the Fabric peer's folder is often root's
   }
   runtime::PosixFileSystem files;
@@ -71,10 +70,9 @@ base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
                                        .snapshots_folder = configuration.snapshots_folder,
                                        .compress = configuration.blocks.compress};
   const auto claim = runtime::ClaimDataFolder(configuration.data_folder, control.log);
-  const auto done = runtime::ImportFabricFolder(files, options.folder, configuration.data_folder,
-                                                configuration.organization, control);
-  if (!done) return std::unexpected(done.error());
-  (options.json ? PrintImportJson : PrintImport)(*done, configuration.data_folder, out);
+  GRAPEVINE_ASSIGN(const auto& done, runtime::ImportFabricFolder(files, options.folder, configuration.data_folder,
+                                                                 configuration.organization, control));
+  (options.json ? PrintImportJson : PrintImport)(done, configuration.data_folder, out);
   return {};
 }
 

@@ -163,12 +163,10 @@ base::Result<ProjectFiles> ListProject(const std::string& folder) {
 }
 
 base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
-  auto files = ListProject(options.folder);
-  if (!files) return std::unexpected(files.error());
-  ForgetCopies(*files);
-  const auto source = SourceInProject(options, *files);
-  if (!source) return std::unexpected(source.error());
-  auto network = FindNetwork(*files, *source);
+  GRAPEVINE_ASSIGN(auto&& files, ListProject(options.folder));
+  ForgetCopies(files);
+  GRAPEVINE_ASSIGN(const auto& source, SourceInProject(options, files));
+  auto network = FindNetwork(files, source);
   if (!network) return base::Fail(network.error().code, "{}", Printable(network.error().message));
   // The links in the user's folder take the place of guessed copies.
   const auto full = [&](const std::string& path) { return FullPath(std::filesystem::path(options.folder) / path); };
@@ -181,7 +179,7 @@ base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
   std::error_code ignored;
   if (options.only_prints) {
     out << text;
-  } else if (files->TextOf(kPlanFileName) == text) {
+  } else if (files.TextOf(kPlanFileName) == text) {
     fmt::print(out, "{} is up to date.\n", Printable(path));
   } else if (std::filesystem::exists(std::filesystem::symlink_status(path, ignored)) && !options.overwrites) {
     return base::Fail(base::ErrorCode::kDenied,
@@ -189,7 +187,7 @@ base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
                       "--force replaces it",
                       Printable(path));
   } else {
-    if (auto put = PutFile(options.folder + "/" + kPlanFileName, text); !put) return put;
+    GRAPEVINE_TRY(PutFile(options.folder + "/" + kPlanFileName, text));
     fmt::print(out, "Wrote {}.\n", Printable(path));
   }
   if (!options.only_prints) PrintSummary(*network, text, out);

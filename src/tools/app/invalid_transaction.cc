@@ -25,9 +25,8 @@ base::Result<json> AskAboutTransaction(PeerClient& peer, const ChosenClient& cho
     auto found = CallNode(target, kAdminTransaction, CompactJson({{"channel", channel}, {"id", id}}));
     if (found) return found;
   }
-  const auto ledger = RemoteLedger::Open(peer, channel);
-  if (!ledger) return std::unexpected(ledger.error());
-  return DescribeTransaction(**ledger, channel, id, false, {ledger->get(), DeliveredPrivateSets(peer, channel)});
+  GRAPEVINE_ASSIGN(const auto& ledger, RemoteLedger::Open(peer, channel));
+  return DescribeTransaction(*ledger, channel, id, false, {ledger.get(), DeliveredPrivateSets(peer, channel)});
 }
 
 }  // namespace

@@ -44,16 +44,12 @@ class AuditStore {
  public:
   static Result<std::unique_ptr<AuditStore>> Make() {
     std::unique_ptr<AuditStore> store(new AuditStore);
-    auto folder = TemporaryFolder::Make("audit");
-    if (!folder) return std::unexpected(folder.error());
-    store->folder_ = std::move(*folder);
+    GRAPEVINE_ASSIGN(store->folder_, TemporaryFolder::Make("audit"));
     for (const auto& [name, index] : {std::pair{"/state", &store->state_index_}, std::pair{"/ids", &store->ids_}}) {
-      auto opened = runtime::LevelDbIndex::Open(store->folder_->path() + name);
-      if (!opened) return std::unexpected(opened.error());
-      *index = std::move(*opened);
+      GRAPEVINE_ASSIGN(*index, runtime::LevelDbIndex::Open(store->folder_->path() + name));
     }
     store->state_.emplace(*store->state_index_);
-    if (auto opened = store->state_->Open(); !opened) return std::unexpected(opened.error());
+    GRAPEVINE_TRY(store->state_->Open());
     store->newest_.emplace(*store->state_);
     return store;
   }
@@ -63,9 +59,8 @@ class AuditStore {
   validation::FindTransactionId FindId() const {
     return [this](ByteView id, std::uint64_t) -> Result<bool> {
       if (new_ids_.contains(id)) return true;
-      const auto found = ids_->Get(id);
-      if (!found) return std::unexpected(found.error());
-      return found->has_value();
+      GRAPEVINE_ASSIGN(const auto& found, ids_->Get(id));
+      return found.has_value();
     };
   }
 
@@ -79,8 +74,8 @@ class AuditStore {
     if (unwritten_.empty()) return {};
     base::IndexBatch batch;
     for (const std::string& id : new_ids_) batch.Put(id, {});
-    if (auto written = ids_->Write(batch, false); !written) return written;
-    if (auto written = state_->Write(unwritten_, false); !written) return written;
+    GRAPEVINE_TRY(ids_->Write(batch, false));
+    GRAPEVINE_TRY(state_->Write(unwritten_, false));
     new_ids_.clear();
     unwritten_.clear();
     *newest_ = state::MemoryState(*state_);
@@ -127,19 +122,18 @@ class Auditor {
 
   Result<AuditReport> Run() {
     while (report_.difference.empty()) {
-      auto batch = ReadBatch();
-      if (!batch) return std::unexpected(batch.error());
-      if (batch->empty()) {
+      GRAPEVINE_ASSIGN(auto&& batch, ReadBatch());
+      if (batch.empty()) {
         report_.difference = std::move(damage_);
         report_.unfinished_bytes = blocks_.unfinished_bytes();
         break;
       }
-      if (judge_.position().height != 0) Prepare(*batch);
-      for (const AuditedBlock& block : *batch) {
-        if (auto judged = Judge(block); !judged) return std::unexpected(judged.error());
+      if (judge_.position().height != 0) Prepare(batch);
+      for (const AuditedBlock& block : batch) {
+        GRAPEVINE_TRY(Judge(block));
         if (!report_.difference.empty()) break;
       }
-      if (auto written = store_.Write(); !written) return std::unexpected(written.error());
+      GRAPEVINE_TRY(store_.Write());
       const double part = static_cast<double>(blocks_.read_bytes()) /
                           static_cast<double>(std::max<std::uint64_t>(1, blocks_.total_bytes()));
       if (report_.difference.empty() && options_.progress && !options_.progress(report_.height, part)) {
@@ -236,17 +230,16 @@ class Auditor {
   }
 
   Result<void> JudgeGenesis(const Bytes& bytes) {
-    const auto block = validation::ParsedBlock::Parse(bytes);
-    if (!block) return std::unexpected(block.error());
-    if (!block->transactions.empty()) report_.channel = block->transactions.front().channel_id;
+    GRAPEVINE_ASSIGN(const auto& block, validation::ParsedBlock::Parse(bytes));
+    if (!block.transactions.empty()) report_.channel = block.transactions.front().channel_id;
     if (!options_.genesis.empty()) {
       const auto expected = msp::ParseBlock(options_.genesis);
-      if (!expected || expected->header.Hash() != block->view.header.Hash()) {
+      if (!expected || expected->header.Hash() != block.view.header.Hash()) {
         report_.difference = "block 0 is not the genesis block that was given";
         return {};
       }
     }
-    return Take(*block, judge_.Judge(bytes));
+    return Take(block, judge_.Judge(bytes));
   }
 
   Result<void> Take(const validation::ParsedBlock& block, Result<state::BlockChanges> changes) {
@@ -322,11 +315,9 @@ class Auditor {
 }  // namespace
 
 Result<AuditReport> AuditLedger(base::FileSystem& files, const std::string& folder, const AuditOptions& options) {
-  auto blocks = BlockSequence::Open(files, folder);
-  if (!blocks) return std::unexpected(blocks.error());
-  const auto store = AuditStore::Make();
-  if (!store) return std::unexpected(store.error());
-  return Auditor(std::move(*blocks), **store, options).Run();
+  GRAPEVINE_ASSIGN(auto&& blocks, BlockSequence::Open(files, folder));
+  GRAPEVINE_ASSIGN(const auto& store, AuditStore::Make());
+  return Auditor(std::move(blocks), *store, options).Run();
 }
 
 }  // namespace grapevine::app

@@ -143,7 +143,7 @@ base::Result<UnpackedFolder> UnpackFolder(base::FileSystem& files, const std::st
   if (!lock) return base::Wrap(lock.error(), "only the files of a stopped peer, or a copy, can be unpacked");
   runtime::ActingUser user;
   if (const auto owner = runtime::FindOtherOwner(folder)) {
-    if (auto changed = user.Become(*owner); !changed) return std::unexpected(changed.error());
+    GRAPEVINE_TRY(user.Become(*owner));
   }
   const auto unpacked = ledger::UnpackBlockFiles(files, folder);
   if (unpacked) return UnpackedFolder{*unpacked};

@@ -38,11 +38,10 @@ Result<RemoteBlock> ReadRemotePosition(const RemoteBlocks& blocks, const std::st
 
 Result<json> DescribeRemoteChain(const RemoteBlocks& blocks, const std::string& channel) {
   const auto info = blocks.ReadInfo();
-  const auto first = info ? blocks.FindFirstBlock() : std::unexpected(info.error());
-  if (!first) return std::unexpected(first.error());
+  GRAPEVINE_ASSIGN(const auto& first, info ? blocks.FindFirstBlock() : std::unexpected(info.error()));
   return json{{"channel", channel},
               {"height", info->height},
-              {"firstBlock", *first},
+              {"firstBlock", first},
               {"currentBlockHash", base::EncodePaddedBase64(info->newest.own)},
               {"previousBlockHash", base::EncodePaddedBase64(info->newest.previous)}};
 }
@@ -90,9 +89,8 @@ Result<NodeTarget> LedgerSource::WithChannel() {
     return chosen;
   }
   if (!target_.channel.empty()) return target_;
-  const auto joined = Call(kAdminChannels, json::object());
-  if (!joined) return std::unexpected(joined.error());
-  const json& names = joined->at("channels");
+  GRAPEVINE_ASSIGN(const auto& joined, Call(kAdminChannels, json::object()));
+  const json& names = joined.at("channels");
   if (names.size() == 1) target_.channel = names.front().get<std::string>();
   if (!target_.channel.empty()) return target_;
   if (names.empty()) return base::Fail(base::ErrorCode::kNotFound, "the peer is in no channel");
@@ -114,28 +112,26 @@ Result<base::Bytes> LedgerSource::Fetch(const std::string& position) {
     if (!block) return base::Fail(block.error().code, "{}", Printable(block.error().message));
     return block->bytes;
   }
-  const auto client = ConnectTo(target_);
-  if (!client) return std::unexpected(client.error());
-  return (*client)->Call(kAdminFetch, base::Bytes(CompactJson({{"channel", target_.channel}, {"position", position}})));
+  GRAPEVINE_ASSIGN(const auto& client, ConnectTo(target_));
+  return client->Call(kAdminFetch, base::Bytes(CompactJson({{"channel", target_.channel}, {"position", position}})));
 }
 
 Result<RemoteBlocks> LedgerSource::Blocks() {
-  if (auto connected = Connect(); !connected) return std::unexpected(connected.error());
+  GRAPEVINE_TRY(Connect());
   return RemoteBlocks(*peer_, target_.channel);
 }
 
 Result<void> LedgerSource::Connect() {
   if (peer_ != nullptr) return {};
   const auto chosen = ChooseClient(target_.client, runtime::ReadProcessEnvironment(), "User1");
-  auto peer = chosen ? PeerClient::Connect(waiter_, workers_, chosen->profile) : std::unexpected(chosen.error());
-  if (!peer) return std::unexpected(peer.error());
-  peer_ = std::move(*peer);
+  GRAPEVINE_ASSIGN(peer_,
+                   chosen ? PeerClient::Connect(waiter_, workers_, chosen->profile) : std::unexpected(chosen.error()));
   if (target_.channel.empty()) target_.channel = chosen->channel;
   return {};
 }
 
 Result<json> LedgerSource::CallAsUser(std::string_view method, const json& request) {
-  if (auto connected = Connect(); !connected) return std::unexpected(connected.error());
+  GRAPEVINE_TRY(Connect());
   const std::string& channel = target_.channel;
   const auto text = [&](const char* name) { return request.value(name, ""); };
   if (method == kAdminChannels) {
@@ -147,20 +143,18 @@ Result<json> LedgerSource::CallAsUser(std::string_view method, const json& reque
   if (method == kAdminGetInfo) return DescribeRemoteChain(RemoteBlocks(*peer_, channel), channel);
   if (method == kAdminQuery) {
     json answer;
-    const auto asked = AskState(*peer_, channel,
-                                {"Query", text("chaincode"), text("query"), text("bookmark"), request["limit"].dump()},
-                                [&](json& found) { answer = std::move(found); });
-    if (!asked) return std::unexpected(asked.error());
+    GRAPEVINE_TRY(AskState(*peer_, channel,
+                           {"Query", text("chaincode"), text("query"), text("bookmark"), request["limit"].dump()},
+                           [&](json& found) { answer = std::move(found); }));
     return answer;
   }
-  const auto ledger = RemoteLedger::Open(*peer_, channel);
-  if (!ledger) return std::unexpected(ledger.error());
+  GRAPEVINE_ASSIGN(const auto& ledger, RemoteLedger::Open(*peer_, channel));
   if (method == kAdminTransaction) {
-    return DescribeTransaction(**ledger, channel, text("id"), request["whole"] == true,
-                               {ledger->get(), DeliveredPrivateSets(*peer_, channel)});
+    return DescribeTransaction(*ledger, channel, text("id"), request["whole"] == true,
+                               {ledger.get(), DeliveredPrivateSets(*peer_, channel)});
   }
-  if (method == kAdminKeys) return DescribeKeys(**ledger, {channel, text("chaincode"), text("prefix"), text("start")});
-  return DescribeKey(**ledger, {channel, text("chaincode"), text("key"), request["history"] == true});
+  if (method == kAdminKeys) return DescribeKeys(*ledger, {channel, text("chaincode"), text("prefix"), text("start")});
+  return DescribeKey(*ledger, {channel, text("chaincode"), text("key"), request["history"] == true});
 }
 
 }  // namespace grapevine::app

@@ -15,12 +15,9 @@ namespace {
 
 // Adds the TLS files in the node's folder. Messages call them `whose` TLS certificate and key.
 base::Result<NodeFiles> WithTls(NodeFiles node, const std::string& whose) {
-  auto certificate = runtime::ReadFile(node.folder + "/tls/server.crt", whose + " TLS certificate");
-  if (!certificate) return std::unexpected(certificate.error());
-  node.tls_certificate = std::move(*certificate);
-  auto key = runtime::ReadFile(node.folder + "/tls/server.key", whose + " TLS key");
-  if (!key) return std::unexpected(key.error());
-  node.tls_key = std::move(*key);
+  GRAPEVINE_ASSIGN(auto&& certificate, runtime::ReadFile(node.folder + "/tls/server.crt", whose + " TLS certificate"));
+  node.tls_certificate = std::move(certificate);
+  GRAPEVINE_ASSIGN(node.tls_key, runtime::ReadFile(node.folder + "/tls/server.key", whose + " TLS key"));
   return node;
 }
 
@@ -55,10 +52,9 @@ base::Result<std::vector<NodeFiles>> ReadPeers(const std::string& network, std::
           "--network",
           matching.front().string(), i, count);
     }
-    auto msp = runtime::ReadMspFolder(folders.front() / "msp");
-    if (!msp) return std::unexpected(msp.error());
+    GRAPEVINE_ASSIGN(auto&& msp, runtime::ReadMspFolder(folders.front() / "msp"));
     auto peer =
-        WithTls({.name = fmt::format("peer{}.org{}", i, organization), .folder = folders.front(), .msp = *msp}, "the");
+        WithTls({.name = fmt::format("peer{}.org{}", i, organization), .folder = folders.front(), .msp = msp}, "the");
     if (!peer) return std::unexpected(peer.error());
     peers.push_back(std::move(*peer));
   }

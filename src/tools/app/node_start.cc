@@ -136,13 +136,13 @@ class NodeProcess {
         sink_(std::move(log)) {}
 
   Result<void> Run() {
-    if (auto read = ReadConfiguration(); !read) return read;
+    GRAPEVINE_TRY(ReadConfiguration());
     if (!options_.is_optimised) log_.Warn("{}", kNotOptimised);
     if (auto prepared = PrepareDataFolder(); !prepared) {
       return IsStopPending() ? StopDuringStart(prepared.error()) : prepared;
     }
-    if (auto opened = OpenPeer(); !opened) return opened;
-    if (auto started = StartServices(); !started) return started;
+    GRAPEVINE_TRY(OpenPeer());
+    GRAPEVINE_TRY(StartServices());
     // The node runs while ledgers are still opening: one of them may take minutes.
     peer_->WhenOpen([this] { AnnounceWhenServed(); });
     loop_.Run();
@@ -158,9 +158,8 @@ class NodeProcess {
   Result<void> ReadConfiguration() {
     auto environment = runtime::ReadProcessEnvironment();
     if (options_.is_development) environment["CORE_CHAINCODE_MODE"] = config::kDevelopmentMode;
-    auto loaded = runtime::LoadConfiguration(options_.config, environment);
-    if (!loaded) return std::unexpected(loaded.error());
-    configuration_ = std::move(loaded->reading.configuration);
+    GRAPEVINE_ASSIGN(auto&& loaded, runtime::LoadConfiguration(options_.config, environment));
+    configuration_ = std::move(loaded.reading.configuration);
     if (configuration_.allows_core_dumps) runtime::AllowCoreDumps(true);
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
     configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
@@ -168,11 +167,11 @@ class NodeProcess {
     runtime::StorageMemory::SetMegabytes(budget.storage_megabytes());
     validation::LimitKnownIdentities(budget.Fit(validation::kUsualKnownIdentitiesMemory));
     LogResources();
-    if (auto changed = LeaveRoot(); !changed) return changed;
+    GRAPEVINE_TRY(LeaveRoot());
     AnswerProbes(/*may_use_token=*/false);
     claim_ = runtime::ClaimDataFolder(configuration_.data_folder, log_);
     if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
-    config::ConfigFindings findings = std::move(loaded->reading.findings);
+    config::ConfigFindings findings = std::move(loaded.reading.findings);
     std::ranges::move(config::Advise(configuration_), std::back_inserter(findings));
     std::ranges::move(CheckPeer(), std::back_inserter(findings));
     for (const auto& finding : findings) {
@@ -182,7 +181,7 @@ class NodeProcess {
     }
     if (!config::HasError(findings)) return {};
     return Fail(ErrorCode::kInvalid,
-                "the configuration '{}' has errors, listed above: `grapevine node check` lists all", loaded->path);
+                "the configuration '{}' has errors, listed above: `grapevine node check` lists all", loaded.path);
   }
 
   void LogResources() const {
@@ -273,17 +272,15 @@ class NodeProcess {
   }
 
   Result<void> OpenPeer() {
-    auto files = runtime::ReadValidPeerFiles(configuration_);
-    if (!files) return std::unexpected(files.error());
-    auto hosted = HostedPeer::Open({.loop = loop_, .workers = workers_, .files = file_system_, .log = sink_},
-                                   {.configuration = configuration_,
-                                    .files = std::move(*files),
-                                    .hooks = std::move(hooks_),
-                                    .seed = {},
-                                    .opens_in_background = true},
-                                   {.log = sink_, .program = Program()});
-    if (!hosted) return std::unexpected(hosted.error());
-    hosted_ = std::move(*hosted);
+    GRAPEVINE_ASSIGN(auto&& files, runtime::ReadValidPeerFiles(configuration_));
+    GRAPEVINE_ASSIGN(hosted_,
+                     HostedPeer::Open({.loop = loop_, .workers = workers_, .files = file_system_, .log = sink_},
+                                      {.configuration = configuration_,
+                                       .files = std::move(files),
+                                       .hooks = std::move(hooks_),
+                                       .seed = {},
+                                       .opens_in_background = true},
+                                      {.log = sink_, .program = Program()}));
     peer_ = &hosted_->peer();
     workers_.ShowIn(peer_->metrics());
     loop_.ShowIn(peer_->metrics());
@@ -293,7 +290,7 @@ class NodeProcess {
 
   Result<void> StartServices() {
     probes_.reset();
-    if (auto listening = hosted_->Listen(); !listening) return listening;
+    GRAPEVINE_TRY(hosted_->Listen());
     if (const auto* operations = hosted_->operations()) log_.Info("operations endpoint at {}", operations->address());
     SendMetrics();
     WriteLogSummaries();

@@ -46,14 +46,13 @@ struct OfflineCommand {
 Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& options,
                           std::vector<std::string>& warnings) {
   if (command.has_channel && options.channel.empty()) return Fail(ErrorCode::kInvalid, "Must supply channel ID");
-  const auto loaded = runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment());
-  if (!loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_ASSIGN(const auto& loaded, runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment()));
   runtime::ActingUser user;
-  if (const auto owner = runtime::FindOtherOwner(loaded->reading.configuration.data_folder)) {
-    if (auto changed = user.Become(*owner); !changed) return changed;
+  if (const auto owner = runtime::FindOtherOwner(loaded.reading.configuration.data_folder)) {
+    GRAPEVINE_TRY(user.Become(*owner));
   }
   runtime::PosixFileSystem files;
-  const auto data = runtime::DataFolder::Open(files, loaded->reading.configuration.data_folder);
+  const auto data = runtime::DataFolder::Open(files, loaded.reading.configuration.data_folder);
   if (!data && data.error().code == ErrorCode::kUnavailable) {
     return base::Wrap(data.error(),
                       "as another peer node command is executing, wait for that command to complete its execution or "
@@ -61,11 +60,10 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
   }
   if (!data) return std::unexpected(data.error());
   // The next start would take the Fabric peer's channel over again.
-  const std::string& shared = loaded->reading.configuration.shared_folder;
+  const std::string& shared = loaded.reading.configuration.shared_folder;
   if (!shared.empty() && command.name == std::string_view("unjoin")) {
-    const auto had_it = runtime::SharedFolder::Unjoin(files, shared, options.channel, warnings);
-    if (!had_it) return std::unexpected(had_it.error());
-    if (*had_it && !(*data)->HasLedger(options.channel)) {
+    GRAPEVINE_ASSIGN(const auto& had_it, runtime::SharedFolder::Unjoin(files, shared, options.channel, warnings));
+    if (had_it && !(*data)->HasLedger(options.channel)) {
       const auto removed = (*data)->Remove(options.channel);
       return !removed && removed.error().code == ErrorCode::kNotFound ? Result<void>() : removed;
     }

@@ -74,9 +74,8 @@ Result<ChosenPeer> ChoosePeer(const NodeTarget& target) {
       return std::unexpected(network.error());
     }
     if (network) {
-      const auto peer = ChooseDevPeer(target, *network, environment);
-      if (!peer) return std::unexpected(peer.error());
-      if (*peer) return **peer;
+      GRAPEVINE_ASSIGN(const auto& peer, ChooseDevPeer(target, *network, environment));
+      if (peer) return *peer;
     }
   }
   if (!configured) return std::unexpected(configured.error());

@@ -55,25 +55,23 @@ void PrintPeers(const json& peers, const std::string& channel, std::ostream& out
 Result<void> Show(AdminClient& client, const PeersOptions& options, std::ostream& out) {
   json request = json::object();
   if (!options.target.channel.empty()) request["channel"] = options.target.channel;
-  const auto answer = CallNode(client, kAdminPeers, CompactJson(request));
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_ASSIGN(const auto& answer, CallNode(client, kAdminPeers, CompactJson(request)));
   if (options.target.json) {
-    fmt::print(out, "{}\n", answer->dump(options.watch ? -1 : 2));
+    fmt::print(out, "{}\n", answer.dump(options.watch ? -1 : 2));
   } else {
-    PrintPeers((*answer)["peers"], options.target.channel, out);
+    PrintPeers(answer["peers"], options.target.channel, out);
   }
   out.flush();
   return {};
 }
 
 Result<void> Peers(const PeersOptions& options, std::ostream& out) {
-  const auto client = ConnectTo(options.target);
-  if (!client) return std::unexpected(client.error());
-  auto shown = Show(**client, options, out);
+  GRAPEVINE_ASSIGN(const auto& client, ConnectTo(options.target));
+  auto shown = Show(*client, options, out);
   while (shown && options.watch) {
-    (*client)->Wait(kWatchInterval);
+    client->Wait(kWatchInterval);
     if (!options.target.json) fmt::print(out, "\n");
-    shown = Show(**client, options, out);
+    shown = Show(*client, options, out);
   }
   return shown;
 }

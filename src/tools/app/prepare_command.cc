@@ -63,11 +63,11 @@ class PrepareProcess {
   Outcome Prepare(const runtime::ImportControl& control) {
     const auto lock = runtime::LockForPreparation(files_, options_.to);
     if (runtime::IsDataFolderClaimed(options_.to)) return GiveWay();
-    auto channels = lock ? runtime::PrepareTakeOver(files_, options_, control) : std::unexpected(lock.error());
-    if (!channels) return std::unexpected(channels.error());
+    GRAPEVINE_ASSIGN(auto&& channels,
+                     lock ? runtime::PrepareTakeOver(files_, options_, control) : std::unexpected(lock.error()));
     node::NeedsByChannel needs;
     bool is_complete = true;
-    for (const runtime::PreparedChannel& one : *channels) {
+    for (const runtime::PreparedChannel& one : channels) {
       is_complete = is_complete && one.needs.has_value();
       if (!one.skipped.empty()) continue;
       if (one.needs) {
@@ -82,7 +82,7 @@ class PrepareProcess {
       is_complete = is_complete && needs.contains(declared.name);
     }
     const node::PeerAbilities abilities = runtime::ReadPeerAbilities(files_, configuration_, options_.from);
-    return Round{std::move(*channels), node::FindUnmetNeeds(needs, abilities, is_complete)};
+    return Round{std::move(channels), node::FindUnmetNeeds(needs, abilities, is_complete)};
   }
 
   Outcome GiveWay() const {
@@ -179,9 +179,8 @@ class PrepareProcess {
 };
 
 base::Result<void> RunPrepare(const PrepareCommandOptions& options, std::ostream& out) {
-  const auto loaded = runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment());
-  if (!loaded) return std::unexpected(loaded.error());
-  const config::Configuration& configuration = loaded->reading.configuration;
+  GRAPEVINE_ASSIGN(const auto& loaded, runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment()));
+  const config::Configuration& configuration = loaded.reading.configuration;
   const std::string& from = options.folder.empty() ? configuration.shared_folder : options.folder;
   if (from.empty() || configuration.data_folder.empty()) {
     return base::Fail(base::ErrorCode::kInvalid,
@@ -190,7 +189,7 @@ base::Result<void> RunPrepare(const PrepareCommandOptions& options, std::ostream
   }
   runtime::ActingUser user;
   if (const auto owner = runtime::FindOtherOwner(configuration.data_folder)) {
-    if (auto changed = user.Become(*owner); !changed) return changed;
+    GRAPEVINE_TRY(user.Become(*owner));
     runtime::ActingUser::KeepReading();  // The Fabric peer's folder is often root's. New threads inherit this.
   }
   if (const auto obstacle = runtime::CheckDataFolder(configuration.data_folder).obstacle) {

@@ -125,15 +125,14 @@ Result<json> AskFor(AdminClient& client, const std::string& channel) {
 
 // One that is stopped, passed on only or not open yet has an entry that says so.
 Result<json> AskForAll(AdminClient& client) {
-  const auto status = CallNode(client, kAdminStatus, "{}");
-  if (!status) return std::unexpected(status.error());
+  GRAPEVINE_ASSIGN(const auto& status, CallNode(client, kAdminStatus, "{}"));
   json all = json::array();
-  for (const json& channel : status->value("channels", json::array())) {
+  for (const json& channel : status.value("channels", json::array())) {
     const std::string name = channel.value("channel", "");
     auto answer = AskFor(client, name);
     if (!answer) {
       // The failure may mean that the whole node is gone.
-      if (auto alive = CallNode(client, kAdminChannels, "{}"); !alive) return std::unexpected(alive.error());
+      GRAPEVINE_TRY(CallNode(client, kAdminChannels, "{}"));
       const json kept = channel.value("privateData", json::object());
       answer = json{{"channel", name},
                     {"height", 0},
@@ -148,17 +147,13 @@ Result<json> AskForAll(AdminClient& client) {
 
 // Whether there is anything that could be told.
 Result<bool> ShowStatus(const PrivateDataOptions& options, std::ostream& out) {
-  const auto client = ConnectTo(options.target);
-  if (!client) return std::unexpected(client.error());
+  GRAPEVINE_ASSIGN(const auto& client, ConnectTo(options.target));
   json channels = json::array();
   if (options.target.channel.empty()) {
-    auto all = AskForAll(**client);
-    if (!all) return std::unexpected(all.error());
-    channels = std::move(*all);
+    GRAPEVINE_ASSIGN(channels, AskForAll(*client));
   } else {
-    auto one = AskFor(**client, options.target.channel);
-    if (!one) return std::unexpected(one.error());
-    channels.push_back(std::move(*one));
+    GRAPEVINE_ASSIGN(auto&& one, AskFor(*client, options.target.channel));
+    channels.push_back(std::move(one));
   }
   const bool has_any = channels.empty() || std::ranges::any_of(channels, [](const json& channel) {
                          return !channel.contains("unavailable");
@@ -174,16 +169,15 @@ Result<bool> ShowStatus(const PrivateDataOptions& options, std::ostream& out) {
 
 // The operator names the block, so that no loss is accepted that came after the one that was shown.
 Result<void> AcceptLoss(const PrivateDataOptions& options, std::ostream& out) {
-  if (auto own = options.through ? CheckOwnPeer(options.target) : Result<void>(); !own) return own;
-  const auto client = ConnectTo(options.target);
-  if (!client) return std::unexpected(client.error());
+  GRAPEVINE_TRY(options.through ? CheckOwnPeer(options.target) : Result<void>());
+  GRAPEVINE_ASSIGN(const auto& client, ConnectTo(options.target));
   json request = {
       {"channel", options.target.channel}, {"chaincode", options.chaincode}, {"collection", options.collection}};
-  auto loss = CallNode(**client, kAdminPrivateLoss, CompactJson(request));
+  auto loss = CallNode(*client, kAdminPrivateLoss, CompactJson(request));
   if (loss && options.through) {
     request["through"] = std::to_string(*options.through);
-    loss = CallNode(**client, kAdminAcceptLoss, CompactJson(request));
-    if (loss) loss = CallNode(**client, kAdminPrivateLoss, CompactJson(request));
+    loss = CallNode(*client, kAdminAcceptLoss, CompactJson(request));
+    if (loss) loss = CallNode(*client, kAdminPrivateLoss, CompactJson(request));
   }
   if (!loss) return std::unexpected(loss.error());
   if (options.target.json) {

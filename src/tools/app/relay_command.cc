@@ -57,14 +57,13 @@ void PrintRelay(const json& relay, std::ostream& out) {
 // Whether nothing is in the way.
 Result<bool> CheckRelay(const RelayOptions& options, std::ostream& out) {
   const json question = {{"channel", options.target.channel}, {"caCertsFile", options.ca_file}};
-  const auto relay = CallNode(options.target, kAdminRelay, CompactJson(question));
-  if (!relay) return std::unexpected(relay.error());
+  GRAPEVINE_ASSIGN(const auto& relay, CallNode(options.target, kAdminRelay, CompactJson(question)));
   if (options.target.json) {
-    fmt::print(out, "{}\n", PrintableJson(*relay));
+    fmt::print(out, "{}\n", PrintableJson(relay));
   } else {
-    PrintRelay(*relay, out);
+    PrintRelay(relay, out);
   }
-  return std::ranges::none_of((*relay)["findings"],
+  return std::ranges::none_of(relay["findings"],
                               [](const json& finding) { return finding.value("severity", "") == "error"; });
 }
 

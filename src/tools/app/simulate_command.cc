@@ -133,20 +133,18 @@ class Simulation {
       : options_(options), context_(context), end_(context.out) {}
 
   Result<void> Run(const ScenarioText& text_of) {
-    const auto seeds = ParseSeeds(options_.seeds);
-    if (!seeds) return std::unexpected(seeds.error());
-    auto first = Read(text_of(seeds->first));
-    if (!first) return std::unexpected(first.error());
+    GRAPEVINE_ASSIGN(const auto& seeds, ParseSeeds(options_.seeds));
+    GRAPEVINE_ASSIGN(auto&& first, Read(text_of(seeds.first)));
     const bool is_swarm = options_.scenario == scenario::kSwarm;
-    if (is_swarm && !options_.events.empty() && seeds->last > seeds->first) {
+    if (is_swarm && !options_.events.empty() && seeds.last > seeds.first) {
       return Fail(ErrorCode::kInvalid, "--events fit one network of {}; name one seed", scenario::kSwarm);
     }
     const auto scenario_of = [&](std::uint64_t seed) {
-      return is_swarm && seed != seeds->first ? Read(text_of(seed)).value() : *first;
+      return is_swarm && seed != seeds.first ? Read(text_of(seed)).value() : first;
     };
-    view::Record record = NewRecord(seeds->first);
-    SimulateReport report{.scenario = *first, .outcomes = Sweep(scenario_of, *seeds, record)};
-    report.has_many_networks = is_swarm && seeds->last > seeds->first;
+    view::Record record = NewRecord(seeds.first);
+    SimulateReport report{.scenario = first, .outcomes = Sweep(scenario_of, seeds, record)};
+    report.has_many_networks = is_swarm && seeds.last > seeds.first;
     std::erase_if(report.outcomes, [](const auto& outcome) { return outcome.interrupted; });
     report.interrupted = interrupted_;
     const auto failed = std::ranges::find_if(report.outcomes, [](const auto& run) { return !run.violations.empty(); });
@@ -166,7 +164,7 @@ class Simulation {
     }
     if (interrupted_ || !report.unreached.empty()) context_.status = 1;
     if (options_.report.empty()) return {};
-    if (failed != report.outcomes.end() && failed->seed != seeds->first) {
+    if (failed != report.outcomes.end() && failed->seed != seeds.first) {
       record = NewRecord(failed->seed);
       (void)scenario::Run(report.scenario, failed->seed, {.record = &record});
     }
@@ -189,9 +187,7 @@ class Simulation {
     auto scenario = scenario::ReadScenario(text, options_.scenario, {},
                                            CoreFilesIn(std::filesystem::path(options_.scenario).parent_path()));
     if (!scenario || options_.events.empty()) return scenario;
-    if (auto replaced = scenario::ReplaceEvents(options_.events, *scenario); !replaced) {
-      return std::unexpected(replaced.error());
-    }
+    GRAPEVINE_TRY(scenario::ReplaceEvents(options_.events, *scenario));
     return scenario;
   }
 
@@ -229,15 +225,13 @@ class Simulation {
 };
 
 Result<void> CompareGossip(const SimulateOptions& options, std::ostream& out) {
-  const auto seeds = ParseSeeds(options.seeds);
-  if (!seeds) return std::unexpected(seeds.error());
-  if (seeds->last > seeds->first) return Fail(ErrorCode::kInvalid, "--compare takes one seed");
-  const auto situations = scenario::CompareWithFabric(seeds->first);
-  if (!situations) return std::unexpected(situations.error());
+  GRAPEVINE_ASSIGN(const auto& seeds, ParseSeeds(options.seeds));
+  if (seeds.last > seeds.first) return Fail(ErrorCode::kInvalid, "--compare takes one seed");
+  GRAPEVINE_ASSIGN(const auto& situations, scenario::CompareWithFabric(seeds.first));
   if (options.json) {
-    fmt::print(out, "{}\n", PrintableJson(SituationsToJson(*situations, seeds->first)));
+    fmt::print(out, "{}\n", PrintableJson(SituationsToJson(situations, seeds.first)));
   } else {
-    PrintComparison(*situations, seeds->first, out);
+    PrintComparison(situations, seeds.first, out);
   }
   return {};
 }
@@ -249,15 +243,13 @@ Result<void> Simulate(const SimulateOptions& options, CommandContext& context) {
     return {};
   }
   if (options.scenario.empty()) return Fail(ErrorCode::kInvalid, "which scenario? Give a file or a name of --list");
-  const auto text = FindText(options.scenario);
-  if (!text) return std::unexpected(text.error());
+  GRAPEVINE_ASSIGN(const auto& text, FindText(options.scenario));
   if (options.print) {
-    const auto seeds = ParseSeeds(options.seeds);
-    if (!seeds) return std::unexpected(seeds.error());
-    fmt::print(context.out, "{}", (*text)(seeds->first));
+    GRAPEVINE_ASSIGN(const auto& seeds, ParseSeeds(options.seeds));
+    fmt::print(context.out, "{}", text(seeds.first));
     return {};
   }
-  return Simulation(options, context).Run(*text);
+  return Simulation(options, context).Run(text);
 }
 
 }  // namespace

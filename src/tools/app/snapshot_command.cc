@@ -22,14 +22,13 @@ struct SnapshotOptions {
 };
 
 Result<void> OrderSnapshot(const SnapshotOptions& options, std::ostream& out) {
-  const auto target = ChooseChannel(options.target);
-  if (!target) return std::unexpected(target.error());
+  GRAPEVINE_ASSIGN(const auto& target, ChooseChannel(options.target));
   // The node may work in another folder.
   const std::string folder = options.folder.empty() ? "" : std::filesystem::absolute(options.folder).lexically_normal();
-  const auto answer = CallNode(*target, kAdminSnapshot, CompactJson({{"channel", target->channel}, {"folder", folder}}),
+  const auto answer = CallNode(target, kAdminSnapshot, CompactJson({{"channel", target.channel}, {"folder", folder}}),
                                AdminClient::kLongTimeout);
   return PrintAnswer(options.target, answer, out, [&](const json& made) {
-    fmt::print(out, "channel {} after block {}: {}\nsnapshot hash  {}\ncommit hash    {}\n", target->channel,
+    fmt::print(out, "channel {} after block {}: {}\nsnapshot hash  {}\ncommit hash    {}\n", target.channel,
                made.value("lastBlock", std::uint64_t{0}), made.value("folder", ""), made.value("snapshotHash", ""),
                made.value("commitHash", ""));
   });

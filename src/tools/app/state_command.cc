@@ -44,8 +44,7 @@ Result<void> RequireDevPeer(const StateOptions& options, const LedgerSource& sou
   if (!source.planned_channels().empty()) return {};
   const auto network = FindRunningNetwork(options.target.folder);
   if (network) {
-    const auto organization = FindDevOrganization(network->plan, options.target.organization);
-    if (!organization) return std::unexpected(organization.error());
+    GRAPEVINE_TRY(FindDevOrganization(network->plan, options.target.organization));
   }
   return base::Fail(
       base::ErrorCode::kInvalid, "{} works only in a development network: {}", feature,
@@ -58,9 +57,8 @@ Result<NodeTarget> ChooseStateTarget(const StateOptions& options, LedgerSource& 
 }
 
 Result<json> AskDevNetwork(const StateOptions& options, const char* method, const std::string& request) {
-  const auto answer = CallRunningNetwork(options.target.folder, method, request);
-  if (!answer) return std::unexpected(answer.error());
-  json parsed = json::parse(*answer, nullptr, false);
+  GRAPEVINE_ASSIGN(const auto& answer, CallRunningNetwork(options.target.folder, method, request));
+  json parsed = json::parse(answer, nullptr, false);
   if (!parsed.is_object()) return base::Fail(base::ErrorCode::kInvalid, "the network's answer cannot be read");
   return parsed;
 }
@@ -72,9 +70,9 @@ Result<json> AskForPrivateKeys(const StateOptions& options, json request) {
 
 Result<json> AskForPrivateKey(const StateOptions& options, const std::string& channel, const std::string& key) {
   const std::string& chaincode = options.target.chaincode;
-  auto part = AskForPrivateKeys(options, {{"channel", channel}, {"chaincode", chaincode}, {"prefix", key}});
-  if (!part) return part;
-  json first = (*part)["keys"][0];
+  GRAPEVINE_ASSIGN(auto&& part,
+                   AskForPrivateKeys(options, {{"channel", channel}, {"chaincode", chaincode}, {"prefix", key}}));
+  json first = part["keys"][0];
   if (first["key"] != key) {
     return base::Fail(base::ErrorCode::kNotFound, "the peer holds no key '{}' in collection {} of chaincode {}",
                       Printable(options.key), options.collection, chaincode);
@@ -121,17 +119,15 @@ void PrintKey(const json& state, std::ostream& out) {
 }
 
 Result<void> Get(const StateOptions& options, std::ostream& out) {
-  const auto key = ParseTypedKey(options.key);
-  if (!key) return std::unexpected(key.error());
+  GRAPEVINE_ASSIGN(const auto& key, ParseTypedKey(options.key));
   LedgerSource source(options.target);
-  const auto target = ChooseStateTarget(options, source);
-  if (!target) return std::unexpected(target.error());
+  GRAPEVINE_ASSIGN(const auto& target, ChooseStateTarget(options, source));
   const json request = {
-      {"channel", target->channel}, {"chaincode", target->chaincode}, {"key", *key}, {"history", options.history}};
+      {"channel", target.channel}, {"chaincode", target.chaincode}, {"key", key}, {"history", options.history}};
   const auto print = [&](const json& state) { PrintKey(state, out); };
   const auto answer =
-      options.collection.empty() ? source.Call(kAdminState, request) : AskForPrivateKey(options, target->channel, *key);
-  return PrintAnswer(*target, answer, out, print, PrintableJson);
+      options.collection.empty() ? source.Call(kAdminState, request) : AskForPrivateKey(options, target.channel, key);
+  return PrintAnswer(target, answer, out, print, PrintableJson);
 }
 
 void PrintStateEntry(const json& entry, std::ostream& out) {
@@ -145,20 +141,17 @@ Result<void> ListState(const StateOptions& options, CommandContext& context) {
   constexpr std::size_t kRemoteKeyLimit = 10'000;
   std::ostream& out = context.out;
   const auto prefix = ParseTypedKey(options.key);
-  const auto start = prefix ? ParseTypedKey(options.start) : prefix;
-  if (!start) return std::unexpected(start.error());
+  GRAPEVINE_ASSIGN(const auto& start, prefix ? ParseTypedKey(options.start) : prefix);
   LedgerSource source(options.target);
-  const auto target = ChooseStateTarget(options, source);
-  if (!target) return std::unexpected(target.error());
-  json all = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"keys", json::array()}};
-  json request = {
-      {"channel", target->channel}, {"chaincode", target->chaincode}, {"prefix", *prefix}, {"start", *start}};
+  GRAPEVINE_ASSIGN(const auto& target, ChooseStateTarget(options, source));
+  json all = {{"channel", target.channel}, {"chaincode", target.chaincode}, {"keys", json::array()}};
+  json request = {{"channel", target.channel}, {"chaincode", target.chaincode}, {"prefix", *prefix}, {"start", start}};
   if (!options.collection.empty()) all["collection"] = options.collection;
   std::size_t left = options.limit.value_or(source.is_remote() ? kRemoteKeyLimit : SIZE_MAX);
   while (out.flush() && !all.contains("next") && !request["start"].is_null()) {
-    auto part = options.collection.empty() ? source.Call(kAdminKeys, request) : AskForPrivateKeys(options, request);
-    if (!part) return std::unexpected(part.error());
-    for (json& entry : (*part)["keys"]) {
+    GRAPEVINE_ASSIGN(auto&& part, options.collection.empty() ? source.Call(kAdminKeys, request)
+                                                             : AskForPrivateKeys(options, request));
+    for (json& entry : part["keys"]) {
       if (left-- == 0) {
         all["next"] = TypedKey(entry.value("key", ""));
         fmt::print(context.err, "not finished: continue with --start and the key {}\n",
@@ -166,11 +159,11 @@ Result<void> ListState(const StateOptions& options, CommandContext& context) {
         break;
       }
       entry.erase("policy");  // Only `state get` shows it, as for public keys.
-      target->json ? all["keys"].push_back(std::move(entry)) : PrintStateEntry(entry, out);
+      target.json ? all["keys"].push_back(std::move(entry)) : PrintStateEntry(entry, out);
     }
-    request["start"] = (*part)["next"];
+    request["start"] = part["next"];
   }
-  if (target->json) fmt::print(out, "{}\n", PrintableJson(all));
+  if (target.json) fmt::print(out, "{}\n", PrintableJson(all));
   return {};
 }
 
@@ -209,21 +202,19 @@ Result<std::string> ReadStateFile(const std::string& path) {
 
 Result<void> LoadStateFile(const StateOptions& options, CommandContext& context) {
   LedgerSource source(options.target);
-  if (auto allowed = RequireDevPeer(options, source, "`state load`"); !allowed) return allowed;
-  const auto target = source.WithChannel();
-  if (!target) return std::unexpected(target.error());
-  if (auto own = CheckOwnNetwork(target->folder); !own) return own;
-  NameGuessedNetwork(target->folder, context.err);
-  const json head = {
-      {"channel", target->channel}, {"chaincode", target->chaincode}, {"collection", options.collection}};
+  GRAPEVINE_TRY(RequireDevPeer(options, source, "`state load`"));
+  GRAPEVINE_ASSIGN(const auto& target, source.WithChannel());
+  GRAPEVINE_TRY(CheckOwnNetwork(target.folder));
+  NameGuessedNetwork(target.folder, context.err);
+  const json head = {{"channel", target.channel}, {"chaincode", target.chaincode}, {"collection", options.collection}};
   const auto text = ReadStateFile(options.file);
   const auto answer =
       text ? AskDevNetwork(options, kDevLoadState, CompactJson(head) + '\n' + *text) : std::unexpected(text.error());
   const std::string name = options.file == "-" ? "standard input" : options.file;
   if (!answer) return base::Wrap(answer.error(), "{}", name);
   if (answer->contains("warning")) fmt::print(context.err, "Warning: {}: {}\n", name, answer->value("warning", ""));
-  return PrintAnswer(*target, answer, context.out, [&](const json& loaded) {
-    fmt::print(context.out, "Keys of {}: {} written, {} deleted{}\n", target->chaincode, loaded.value("written", 0),
+  return PrintAnswer(target, answer, context.out, [&](const json& loaded) {
+    fmt::print(context.out, "Keys of {}: {} written, {} deleted{}\n", target.chaincode, loaded.value("written", 0),
                loaded.value("deleted", 0), loaded.contains("block") ? ", in block " + loaded["block"].dump() : "");
   });
 }
@@ -278,27 +269,24 @@ void PrintQueryPlan(const json& plan, std::size_t rows, std::ostream& out) {
 
 Result<void> QueryState(const StateQueryOptions& options, CommandContext& context) try {
   LedgerSource source(options.target);
-  const auto target = source.WithChannel();
-  if (!target) return std::unexpected(target.error());
-  json request = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"query", options.query}};
+  GRAPEVINE_ASSIGN(const auto& target, source.WithChannel());
+  json request = {{"channel", target.channel}, {"chaincode", target.chaincode}, {"query", options.query}};
   json answer = {{"bookmark", options.bookmark}};
   json entries = json::array();
   std::size_t rows = 0;
   std::uint64_t documents = 0;
   while (context.out && answer.contains("bookmark") && rows < options.limit && documents < options.max_documents) {
     request.update({{"bookmark", answer["bookmark"]}, {"limit", options.limit - rows}});
-    auto part = source.Call(kAdminQuery, request);
-    if (!part) return std::unexpected(part.error());
-    answer = std::move(*part);
+    GRAPEVINE_ASSIGN(answer, source.Call(kAdminQuery, request));
     rows += answer["entries"].size();
     documents += answer.value("documentsRead", std::uint64_t{0});
     for (const json& entry : answer["entries"])
-      target->json ? entries.push_back(entry) : PrintStateEntry(entry, context.out);
+      target.json ? entries.push_back(entry) : PrintStateEntry(entry, context.out);
     context.out.flush();
   }
   answer["entries"] = std::move(entries);
   answer["documentsRead"] = documents;
-  target->json ? fmt::print(context.out, "{}\n", PrintableJson(answer)) : PrintQueryPlan(answer, rows, context.err);
+  target.json ? fmt::print(context.out, "{}\n", PrintableJson(answer)) : PrintQueryPlan(answer, rows, context.err);
   return {};
 } catch (const json::exception& error) {
   return base::Fail(base::ErrorCode::kInvalid, "the peer's answer cannot be read: {}", error.what());

@@ -104,19 +104,17 @@ class Tail {
 
   // Each print waits for the disk, so the lines of blocks that exist already are printed together.
   Result<void> ReadRemoteBlocks() {
-    const auto blocks = source_.Blocks();
-    if (!blocks) return std::unexpected(blocks.error());
+    GRAPEVINE_ASSIGN(const auto& blocks, source_.Blocks());
     FeedQuestion question{.channel = options_.target.channel, .chaincode = options_.chaincode, .from = position_};
     const RemoteRange range{
         .first = position_.block, .last = options_.no_wait ? stored_height_ - 1 : UINT64_MAX, .waits = true};
     std::string text;
     std::size_t read_bytes = 0;
-    return blocks->ReadRange(range, [&](const RemoteBlock& block) -> Result<bool> {
+    return blocks.ReadRange(range, [&](const RemoteBlock& block) -> Result<bool> {
       is_away_ = false;
-      const auto lines = TransactionLinesOf(block.view, question);
-      if (!lines) return std::unexpected(lines.error());
-      text += lines->text;
-      question.from = lines->next;
+      GRAPEVINE_ASSIGN(const auto& lines, TransactionLinesOf(block.view, question));
+      text += lines.text;
+      question.from = lines.next;
       read_bytes += block.bytes.size();
       if (question.from.block < stored_height_ && read_bytes < FeedBounds().answer_bytes) return true;
       read_bytes = 0;
@@ -136,31 +134,24 @@ class Tail {
 
   // Connects, and finds out where to begin. What is wrong now is told at once.
   Result<void> Begin() {
-    if (auto connected = source_.is_remote() ? Result<void>() : Connect(); !connected) return connected;
+    GRAPEVINE_TRY(source_.is_remote() ? Result<void>() : Connect());
     const json request = {{"channel", options_.target.channel}};
-    const auto info = source_.is_remote() ? source_.Call(kAdminGetInfo, request)
-                                          : CallNode(*client_, kAdminGetInfo, CompactJson(request));
-    if (!info) return std::unexpected(info.error());
-    stored_height_ = info->value("height", std::uint64_t{0});
-    const auto position = FindPosition(info->value("firstBlock", std::uint64_t{0}), stored_height_);
-    if (!position) return std::unexpected(position.error());
-    position_ = *position;
+    GRAPEVINE_ASSIGN(const auto& info, source_.is_remote() ? source_.Call(kAdminGetInfo, request)
+                                                           : CallNode(*client_, kAdminGetInfo, CompactJson(request)));
+    stored_height_ = info.value("height", std::uint64_t{0});
+    GRAPEVINE_ASSIGN(position_, FindPosition(info.value("firstBlock", std::uint64_t{0}), stored_height_));
     return Remember();
   }
 
   Result<FeedPosition> FindPosition(std::uint64_t first, std::uint64_t height) const {
     std::optional<FeedPosition> position;
     if (!options_.resume.empty()) {
-      auto remembered = ReadFeedPosition(options_.resume, options_.target.channel);
-      if (!remembered) return std::unexpected(remembered.error());
-      position = *remembered;
+      GRAPEVINE_ASSIGN(position, ReadFeedPosition(options_.resume, options_.target.channel));
     }
     if (!position && options_.from == "newest") return FeedPosition{.block = std::max(first + 1, height) - 1};
     if (!position && (options_.from.empty() || options_.from == "oldest")) position = FeedPosition();
     if (!position) {
-      const auto typed = ParseFeedPosition(options_.from);
-      if (!typed) return typed;
-      position = *typed;
+      GRAPEVINE_ASSIGN(position, ParseFeedPosition(options_.from));
     }
     if (position->block < first) {
       return Fail(ErrorCode::kNotFound,
@@ -178,9 +169,7 @@ class Tail {
   Result<void> Connect() {
     NodeTarget target = options_.target;
     if (is_away_) target.wait = 0;  // Ask waits, and hears of signals meanwhile
-    auto client = ConnectTo(target);
-    if (!client) return std::unexpected(client.error());
-    client_ = std::move(*client);
+    GRAPEVINE_ASSIGN(client_, ConnectTo(target));
     client_->EndWith(end_.stop(), end_.output());
     return {};
   }
@@ -213,7 +202,7 @@ class Tail {
       if (auto printed = end_.Print(answer.lines); !printed || !*printed) return printed;
     }
     if (std::exchange(position_, answer.next) == answer.next) return true;
-    if (const auto remembered = Remember(); !remembered) return std::unexpected(remembered.error());
+    GRAPEVINE_TRY(Remember());
     return true;
   }
 
@@ -252,9 +241,8 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
   context.OnRun(*tail, [&context, options]() -> Result<void> {
     options->target.chaincode = options->chaincode;
     LedgerSource source(options->target);
-    auto target = source.WithChannel();
-    if (!target) return std::unexpected(target.error());
-    static_cast<NodeTarget&>(options->target) = std::move(*target);
+    GRAPEVINE_ASSIGN(auto&& target, source.WithChannel());
+    static_cast<NodeTarget&>(options->target) = std::move(target);
     context.checks_its_output = true;
     return Tail(*options, source, context).Run();
   });

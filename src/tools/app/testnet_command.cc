@@ -53,14 +53,13 @@ class ChainWriter {
   ChainWriter(fs::path folder, std::uint64_t file_bytes) : folder_(std::move(folder)), file_bytes_(file_bytes) {}
 
   Result<void> Add(std::string_view block) {
-    auto view = ledger::ParseBlock(block);
-    if (!view) return std::unexpected(view.error());
+    GRAPEVINE_ASSIGN(auto&& view, ledger::ParseBlock(block));
     std::string filter;
-    ledger::FillTransactionsFilter(*view, filter);
+    ledger::FillTransactionsFilter(view, filter);
     std::string record;
-    ledger::AppendRecord(record, *view);
+    ledger::AppendRecord(record, view);
     if (!pending_.empty() && pending_.size() + record.size() > file_bytes_) {
-      if (auto flushed = Flush(); !flushed) return flushed;
+      GRAPEVINE_TRY(Flush());
     }
     pending_ += record;
     return {};
@@ -98,7 +97,7 @@ Result<void> Check(const TestnetOptions& options) {
 
 Result<void> WriteCrypto(const testnet::Network& network, const fs::path& folder) {
   for (const auto& [path, content] : testnet::CryptoTree(network)) {
-    if (auto written = WriteFile(folder / path, content); !written) return written;
+    GRAPEVINE_TRY(WriteFile(folder / path, content));
   }
   return {};
 }
@@ -115,9 +114,9 @@ std::vector<testnet::Invocation> Define(const testnet::Network& network) {
 Result<void> WriteChainAndUpdates(const TestnetOptions& options, const testnet::Network& network,
                                   const testnet::ChannelOptions& channel, const fs::path& folder) {
   testnet::BlockMaker maker(network, channel);
-  if (auto written = WriteFile(folder / (options.channel + ".block"), maker.genesis()); !written) return written;
+  GRAPEVINE_TRY(WriteFile(folder / (options.channel + ".block"), maker.genesis()));
   ChainWriter chain(folder / "chain", options.block_file_bytes);
-  if (auto added = chain.Add(maker.genesis()); !added) return added;
+  GRAPEVINE_TRY(chain.Add(maker.genesis()));
   std::uint32_t max_message_count = channel.max_message_count;
   const auto make_config = [&] {
     return maker.NextConfig({{{"Orderer"}, "BatchSize", testnet::BatchSizeValue(++max_message_count)}});
@@ -126,14 +125,14 @@ Result<void> WriteChainAndUpdates(const TestnetOptions& options, const testnet::
   for (std::uint64_t i = 1; i <= options.blocks; ++i) {
     const std::string block = maker.Invoke(
         i == 1 ? Define(network) : assets.Trade(maker.height(), options.transactions, options.value_bytes));
-    if (auto added = chain.Add(block); !added) return added;
+    GRAPEVINE_TRY(chain.Add(block));
     if (options.config_every == 0 || i % options.config_every != 0) continue;
-    if (auto added = chain.Add(make_config()); !added) return added;
+    GRAPEVINE_TRY(chain.Add(make_config()));
   }
   for (std::uint64_t i = 1; i <= options.updates; ++i) {
     make_config();
     const fs::path path = folder / "updates" / fmt::format("{}.tx", i);
-    if (auto written = WriteFile(path, maker.last_update()); !written) return written;
+    GRAPEVINE_TRY(WriteFile(path, maker.last_update()));
   }
   return chain.Flush();
 }
@@ -143,7 +142,7 @@ Result<void> WriteNodes(const TestnetOptions& options, const testnet::Network& n
     const auto& peers = network.organizations()[i].nodes;
     for (std::size_t k = 0; k < peers.size(); ++k) {
       const std::string configuration = TestnetCoreYaml(network, options.base_port, i, k);
-      if (auto written = WriteFile(folder / peers[k].name / "core.yaml", configuration); !written) return written;
+      GRAPEVINE_TRY(WriteFile(folder / peers[k].name / "core.yaml", configuration));
     }
   }
   return {};
@@ -168,7 +167,7 @@ std::string Endpoints(const TestnetOptions& options, const testnet::Network& net
 }  // namespace
 
 Result<void> MakeTestnet(const TestnetOptions& options) {
-  if (auto checked = Check(options); !checked) return checked;
+  GRAPEVINE_TRY(Check(options));
   testnet::NetworkConfig config;
   config.seed = options.seed;
   config.organizations = options.organizations;
@@ -179,9 +178,9 @@ Result<void> MakeTestnet(const TestnetOptions& options) {
   testnet::ChannelOptions channel = testnet::LoopbackChannel(network, options.base_port);
   channel.name = options.channel;
   const fs::path folder = options.folder;
-  if (auto written = WriteCrypto(network, folder / "crypto"); !written) return written;
-  if (auto written = WriteNodes(options, network, folder / "nodes"); !written) return written;
-  if (auto written = WriteChainAndUpdates(options, network, channel, folder); !written) return written;
+  GRAPEVINE_TRY(WriteCrypto(network, folder / "crypto"));
+  GRAPEVINE_TRY(WriteNodes(options, network, folder / "nodes"));
+  GRAPEVINE_TRY(WriteChainAndUpdates(options, network, channel, folder));
   return WriteFile(folder / "endpoints.txt", Endpoints(options, network));
 }
 

@@ -107,9 +107,8 @@ void PrintTransaction(const json& transaction, std::ostream& out) {
 Result<json> Find(const TransactionOptions& options, LedgerSource& source) {
   std::vector<std::string> channels = {options.target.channel};
   if (options.target.channel.empty()) {
-    const auto joined = source.Call(kAdminChannels, json::object());
-    if (!joined) return joined;
-    channels = joined->value("channels", std::vector<std::string>());
+    GRAPEVINE_ASSIGN(const auto& joined, source.Call(kAdminChannels, json::object()));
+    channels = joined.value("channels", std::vector<std::string>());
     for (const std::string& planned : source.planned_channels()) {
       if (std::ranges::count(channels, planned) == 0) channels.push_back(planned);
     }

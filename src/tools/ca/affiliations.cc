@@ -28,8 +28,8 @@ Refusable<void> CheckManager(const Call& call, const std::string& name) {
 }
 
 Refusable<void> CheckNewName(const Call& call, const std::string& name) {
-  if (auto checked = call.CheckBody(); !checked) return checked;
-  if (auto allowed = CheckManager(call, name); !allowed) return allowed;
+  GRAPEVINE_TRY(call.CheckBody());
+  GRAPEVINE_TRY(CheckManager(call, name));
   if (name.size() > kMaxAffiliationBytes || ("." + name + ".").contains("..")) {
     return Refuse(400, 60, fmt::format("An affiliation has at most {} bytes, and no empty part", kMaxAffiliationBytes));
   }
@@ -46,7 +46,7 @@ struct Branch {
 // Returns the branch that the target names.
 Refusable<Branch> FindBranch(const Call& call) {
   const std::string& top = *call.target.name;
-  if (auto allowed = CheckManager(call, top); !allowed) return std::unexpected(allowed.error());
+  GRAPEVINE_TRY(CheckManager(call, top));
   if (!call.registry.HasAffiliation(top)) return UnknownAffiliation(call, top);
   Branch branch;
   for (const std::string& name : call.registry.records().affiliations) {
@@ -94,67 +94,64 @@ Outcome ListAffiliations(Call& call) {
 }
 
 Outcome GetAffiliation(Call& call) {
-  auto branch = FindBranch(call);
-  if (!branch) return std::unexpected(branch.error());
-  branch->identities.clear();
-  return call.Named(DescribeBranch(*call.target.name, *branch));
+  GRAPEVINE_ASSIGN(auto&& branch, FindBranch(call));
+  branch.identities.clear();
+  return call.Named(DescribeBranch(*call.target.name, branch));
 }
 
 Outcome AddAffiliation(Call& call) {
   const std::string name = call.body.Text("name");
-  if (auto checked = CheckNewName(call, name); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(CheckNewName(call, name));
   if (!call.is_forced() && !call.registry.HasAffiliation(ParentOf(name)))
     return UnknownAffiliation(call, ParentOf(name));
   Change change;
   AddWithParents(name, change.written.affiliations);
-  if (auto committed = call.Commit(change); !committed) return std::unexpected(committed.error());
+  GRAPEVINE_TRY(call.Commit(change));
   return call.Named({{"name", name}});
 }
 
 Outcome RenameAffiliation(Call& call) {
   const std::string& old_top = *call.target.name;
   const std::string top = call.body.Text("name");
-  auto branch = FindBranch(call);
-  if (!branch) return std::unexpected(branch.error());
-  if (auto checked = CheckNewName(call, top); !checked) return std::unexpected(checked.error());
-  Change change{.removed_affiliations = {branch->names.begin(), branch->names.end()}};
+  GRAPEVINE_ASSIGN(auto&& branch, FindBranch(call));
+  GRAPEVINE_TRY(CheckNewName(call, top));
+  Change change{.removed_affiliations = {branch.names.begin(), branch.names.end()}};
   for (const std::string& name : change.removed_affiliations) {
     const std::string renamed = top + name.substr(old_top.size());
     if (renamed.size() > kMaxAffiliationBytes) return std::unexpected(CheckNewName(call, renamed).error());
     AddWithParents(renamed, change.written.affiliations);
   }
-  branch->names = change.written.affiliations;
-  for (Identity& identity : branch->identities) {
+  branch.names = change.written.affiliations;
+  for (Identity& identity : branch.identities) {
     if (auto problem = CheckManages(call.caller, identity); !problem.empty()) return Forbid(problem);
     identity.affiliation.replace(0, old_top.size(), top);
     SetAttribute(identity.attributes, "hf.Affiliation", identity.affiliation, false);
     change.written.identities[identity.id] = identity;
   }
-  if (!branch->identities.empty() && !call.is_forced()) {
+  if (!branch.identities.empty() && !call.is_forced()) {
     return Refuse(400, 64,
                   fmt::format("The request to modify affiliation '{}' has the following identities associated: {}. "
                               "Use 'force' to move them, too",
                               old_top, fmt::join(std::views::keys(change.written.identities), ",")));
   }
-  if (auto committed = call.Commit(change); !committed) return std::unexpected(committed.error());
-  return call.Named(DescribeBranch(top, *branch));
+  GRAPEVINE_TRY(call.Commit(change));
+  return call.Named(DescribeBranch(top, branch));
 }
 
 Outcome RemoveAffiliation(Call& call) {
   const std::string& top = *call.target.name;
   if (!call.settings.allows_removal) return Forbid("the removal of affiliations is switched off");
-  const auto branch = FindBranch(call);
-  if (!branch) return std::unexpected(branch.error());
+  GRAPEVINE_ASSIGN(const auto& branch, FindBranch(call));
   if (top == call.caller.affiliation) return Forbid(fmt::format("'{}' is the caller's own affiliation", top));
-  if (!call.is_forced() && (branch->names.size() > 1 || !branch->identities.empty())) {
+  if (!call.is_forced() && (branch.names.size() > 1 || !branch.identities.empty())) {
     return Forbid(fmt::format("'{}' has identities or affiliations, which only 'force' removes", top));
   }
-  Change change{.removed_affiliations = {branch->names.begin(), branch->names.end()}};
-  for (const Identity& identity : branch->identities) {
-    if (auto planned = PlanRemoval(call, identity, change); !planned) return std::unexpected(planned.error());
+  Change change{.removed_affiliations = {branch.names.begin(), branch.names.end()}};
+  for (const Identity& identity : branch.identities) {
+    GRAPEVINE_TRY(PlanRemoval(call, identity, change));
   }
-  if (auto committed = call.Commit(change); !committed) return std::unexpected(committed.error());
-  return call.Named(DescribeBranch(top, *branch));
+  GRAPEVINE_TRY(call.Commit(change));
+  return call.Named(DescribeBranch(top, branch));
 }
 
 }  // namespace grapevine::ca

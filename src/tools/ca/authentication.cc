@@ -60,7 +60,7 @@ Refusable<void> AuthenticateBySecret(Call& call) {
   }
   if (HashSecret(id, pair->substr(id.size() + 1)) != identity->secret_hash) {
     ++logins.wrong_secrets;
-    if (auto committed = call.Commit({.written = {.logins = {{id, logins}}}}); !committed) return committed;
+    GRAPEVINE_TRY(call.Commit({.written = {.logins = {{id, logins}}}}));
     return Unauthenticated("the secret of '{}' is wrong", id);
   }
   if (identity->is_revoked) return Unauthenticated("'{}' is revoked", id);
@@ -76,9 +76,8 @@ Refusable<void> AuthenticateBySecret(Call& call) {
 }
 
 Refusable<void> AuthenticateByToken(Call& call) {
-  const auto read = ReadToken(call);
-  if (!read) return std::unexpected(read.error());
-  const msp::Certificate& certificate = **read;
+  GRAPEVINE_ASSIGN(const auto& read, ReadToken(call));
+  const msp::Certificate& certificate = *read;
   const std::string& id = certificate.common_name();
   const msp::Certificate& root = call.issuer.root();
   if (certificate.issuer() != root.subject() || !certificate.CheckSignatureFrom(root)) {

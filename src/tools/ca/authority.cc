@@ -54,13 +54,13 @@ Outcome Serve(const Route& route, Call& call) {
   // Fabric's CA decodes the body of these three before it looks at the header.
   if (route.path == "register" || route.path == "revoke" || route.path == "gencrl") {
     if (call.request.body.empty()) return Refuse(400, 4, "Empty request body");
-    if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
+    GRAPEVINE_TRY(call.CheckBody());
   }
   if (!is_open && call.request.authorization.empty()) return Refuse(401, 2, "No authorization header");
   std::string name = call.target.Argument("ca");
   if (name.empty()) {
     name = call.body.Text("caname");
-    if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
+    GRAPEVINE_TRY(call.CheckBody());
   }
   if (!name.empty() && name != call.settings.name) {
     call.unknown_ca = name;
@@ -68,7 +68,7 @@ Outcome Serve(const Route& route, Call& call) {
                   fmt::format("the client must be given this CA's name, '{}'", call.settings.name));
   }
   if (!is_open) {
-    if (auto known = route.authenticate(call); !known) return std::unexpected(known.error());
+    GRAPEVINE_TRY(route.authenticate(call));
     const bool needs_body = route.method == "POST" || route.method == "PUT";
     if (needs_body && call.request.body.empty()) return Refuse(400, 4, "Empty request body");
   }
@@ -100,11 +100,9 @@ Authority::Authority(Settings settings, Issuer issuer, Registry registry)
     : settings_(std::move(settings)), issuer_(std::move(issuer)), registry_(std::move(registry)) {}
 
 base::Result<Authority> Authority::Open(Settings settings, base::FileSystem& files, std::string folder) {
-  auto issuer = Issuer::Load(settings.certificate, settings.key);
-  if (!issuer) return std::unexpected(issuer.error());
-  auto registry = Registry::Open(files, std::move(folder), settings.configured);
-  if (!registry) return std::unexpected(registry.error());
-  return Authority(std::move(settings), std::move(*issuer), std::move(*registry));
+  GRAPEVINE_ASSIGN(auto&& issuer, Issuer::Load(settings.certificate, settings.key));
+  GRAPEVINE_ASSIGN(auto&& registry, Registry::Open(files, std::move(folder), settings.configured));
+  return Authority(std::move(settings), std::move(issuer), std::move(registry));
 }
 
 Answer Authority::Handle(const Request& request, base::WallTime now) {
@@ -165,7 +163,7 @@ base::Result<std::string> Authority::AddUser(const NewUser& user, base::WallTime
       Certify(settings_, issuer_, identity, {.public_key = user.public_key, .attributes = DefaultAttributes(identity)},
               std::chrono::floor<std::chrono::seconds>(now), change);
   if (!certificate) return certificate;
-  if (auto committed = registry_.Commit(change); !committed) return std::unexpected(committed.error());
+  GRAPEVINE_TRY(registry_.Commit(change));
   return certificate;
 }
 
@@ -177,10 +175,9 @@ base::Result<std::string> Authority::RevokeUser(const std::string& id, const std
     if (entry.second.owner == id) change.written.certificates.insert(entry);
   }
   if (!certificate.empty()) {
-    const auto read = msp::Certificate::FromPem(certificate);
-    if (!read) return std::unexpected(read.error());
-    const Time expiry = std::chrono::floor<std::chrono::seconds>((*read)->not_after());
-    change.written.certificates.emplace(ShortHex((*read)->serial()),
+    GRAPEVINE_ASSIGN(const auto& read, msp::Certificate::FromPem(certificate));
+    const Time expiry = std::chrono::floor<std::chrono::seconds>(read->not_after());
+    change.written.certificates.emplace(ShortHex(read->serial()),
                                         IssuedCertificate{id, certificate, expiry.time_since_epoch().count()});
   }
   if (const Identity* const identity = registry_.Find(id)) {
@@ -193,7 +190,7 @@ base::Result<std::string> Authority::RevokeUser(const std::string& id, const std
     if (issued.revoked_at == 0) issued.revoked_at = time.time_since_epoch().count();
     revoked[serial] = Time(std::chrono::seconds(issued.revoked_at));
   }
-  if (auto committed = registry_.Commit(change); !committed) return std::unexpected(committed.error());
+  GRAPEVINE_TRY(registry_.Commit(change));
   return issuer_.ListRevoked(revoked, time, std::chrono::floor<std::chrono::seconds>(issuer_.root().not_after()));
 }
 

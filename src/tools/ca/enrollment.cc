@@ -88,40 +88,37 @@ Refusable<CertificateContent> ReadEnrollment(const Call& call) {
   for (const Fields& item : listed.value_or(std::vector<Fields>())) {
     wanted.push_back({item.Text("name"), item.Flag("optional")});
   }
-  if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(call.CheckBody());
 
-  const auto request = ReadSigningRequest(pem, call.caller.id);
-  if (!request) return std::unexpected(request.error());
+  GRAPEVINE_ASSIGN(const auto& request, ReadSigningRequest(pem, call.caller.id));
   if (!profile.empty() && profile != "tls" && profile != "ca") {
     return Refuse(500, 0, fmt::format("Invalid profile: '{}'", profile), "the profiles are tls and ca");
   }
   if (!profile.empty()) content.profile = profile == "tls" ? Profile::kTls : Profile::kCa;
-  if (content.profile == Profile::kCa || request->asks_for_ca) {
+  if (content.profile == Profile::kCa || request.asks_for_ca) {
     if (auto problem = CheckRight(call.caller, "hf.IntermediateCA"); !problem.empty()) return Forbid(problem);
   }
-  if (auto problem = CheckSubject(request->subject); !problem.empty()) {
+  if (auto problem = CheckSubject(request.subject); !problem.empty()) {
     return Refuse(400, 80, "CSR input validation failed: " + problem);
   }
-  const auto attributes = RequestedAttributes(call.caller, wanted);
-  if (!attributes) return std::unexpected(attributes.error());
-  if (!request->has_valid_signature) {
+  GRAPEVINE_ASSIGN(const auto& attributes, RequestedAttributes(call.caller, wanted));
+  if (!request.has_valid_signature) {
     return Refuse(500, 0, "Certificate signing failure: the request is not signed with its key");
   }
-  content.subject = request->subject;
-  content.alternative_names = hosts ? AlternativeNames::FromHosts(*hosts) : request->alternative_names;
-  content.public_key = request->public_key;
-  content.attributes = listed ? *attributes : DefaultAttributes(call.caller);
+  content.subject = request.subject;
+  content.alternative_names = hosts ? AlternativeNames::FromHosts(*hosts) : request.alternative_names;
+  content.public_key = request.public_key;
+  content.attributes = listed ? attributes : DefaultAttributes(call.caller);
   return content;
 }
 
 // `change` is committed with the certificate.
 Outcome IssueToCaller(Call& call, Change change) {
-  auto content = ReadEnrollment(call);
-  if (!content) return std::unexpected(content.error());
-  if (content->profile == Profile::kIdentity && call.settings.warns_of_roles) call.warning = WarnOfUnits(call.caller);
-  const auto pem = Certify(call.settings, call.issuer, call.caller, std::move(*content), call.now, change);
+  GRAPEVINE_ASSIGN(auto&& content, ReadEnrollment(call));
+  if (content.profile == Profile::kIdentity && call.settings.warns_of_roles) call.warning = WarnOfUnits(call.caller);
+  const auto pem = Certify(call.settings, call.issuer, call.caller, std::move(content), call.now, change);
   if (!pem) return Refuse(500, 0, "Certificate signing failure: " + pem.error().message);
-  if (auto committed = call.Commit(change); !committed) return std::unexpected(committed.error());
+  GRAPEVINE_TRY(call.Commit(change));
   return nlohmann::json{{"Cert", base::EncodePaddedBase64(*pem)}, {"ServerInfo", ServerInfo(call, "")}};
 }
 

@@ -33,7 +33,7 @@ Refusable<IdentityFields> ReadIdentityFields(const Call& call) {
   for (const Fields& item : attributes) {
     fields.attributes[item.Text("name")] = {item.Text("value"), item.Flag("ecert"), position++};
   }
-  if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(call.CheckBody());
   return fields;
 }
 
@@ -73,9 +73,7 @@ Refusable<std::string> RegisterIdentity(Call& call, const IdentityFields& fields
   if (auto problem = CheckAttributes(call.caller, fields.attributes, fields.attributes); !problem.empty()) {
     return Forbid(problem);
   }
-  const auto limit = ChooseLimit(fields.max_enrollments, call.settings.max_enrollments);
-  if (!limit) return std::unexpected(limit.error());
-  identity.max_enrollments = *limit;
+  GRAPEVINE_ASSIGN(identity.max_enrollments, ChooseLimit(fields.max_enrollments, call.settings.max_enrollments));
   const Identity* const known = call.registry.Find(fields.id);
   if (known != nullptr && (!known->is_provisional || call.registry.LoginsOf(fields.id).enrollments > 0)) {
     return Refuse(409, 74, fmt::format("Identity '{}' is already registered", fields.id));
@@ -122,20 +120,16 @@ nlohmann::json DescribeIdentity(const Identity& identity) {
 }
 
 Outcome Register(Call& call) {
-  const auto fields = ReadIdentityFields(call);
-  if (!fields) return std::unexpected(fields.error());
-  const auto secret = RegisterIdentity(call, *fields);
-  if (!secret) return std::unexpected(secret.error());
-  return nlohmann::json{{"secret", *secret}};
+  GRAPEVINE_ASSIGN(const auto& fields, ReadIdentityFields(call));
+  GRAPEVINE_ASSIGN(const auto& secret, RegisterIdentity(call, fields));
+  return nlohmann::json{{"secret", secret}};
 }
 
 Outcome AddIdentity(Call& call) {
-  const auto fields = ReadIdentityFields(call);
-  if (!fields) return std::unexpected(fields.error());
-  if (fields->id.empty()) return Refuse(400, 52, "Missing 'ID' in request to add a new identity");
-  const auto secret = RegisterIdentity(call, *fields);
-  if (!secret) return std::unexpected(secret.error());
-  return DescribeChanged(call, *call.registry.Find(fields->id), *secret);
+  GRAPEVINE_ASSIGN(const auto& fields, ReadIdentityFields(call));
+  if (fields.id.empty()) return Refuse(400, 52, "Missing 'ID' in request to add a new identity");
+  GRAPEVINE_ASSIGN(const auto& secret, RegisterIdentity(call, fields));
+  return DescribeChanged(call, *call.registry.Find(fields.id), secret);
 }
 
 Outcome ListIdentities(Call& call) {
@@ -148,52 +142,47 @@ Outcome ListIdentities(Call& call) {
 }
 
 Outcome GetIdentity(Call& call) {
-  const auto identity = FindManaged(call);
-  if (!identity) return std::unexpected(identity.error());
-  return call.Named(DescribeIdentity(*identity));
+  GRAPEVINE_ASSIGN(const auto& identity, FindManaged(call));
+  return call.Named(DescribeIdentity(identity));
 }
 
 Outcome ModifyIdentity(Call& call) {
-  auto identity = FindManaged(call);
-  if (!identity) return std::unexpected(identity.error());
-  const auto fields = ReadIdentityFields(call);
-  if (!fields) return std::unexpected(fields.error());
-  Attributes changed = fields->attributes;
-  if (!fields->affiliation.empty()) {
-    identity->affiliation = fields->AffiliationOr({});
-    SetAttribute(changed, "hf.Affiliation", identity->affiliation, true);
+  GRAPEVINE_ASSIGN(auto&& identity, FindManaged(call));
+  GRAPEVINE_ASSIGN(const auto& fields, ReadIdentityFields(call));
+  Attributes changed = fields.attributes;
+  if (!fields.affiliation.empty()) {
+    identity.affiliation = fields.AffiliationOr({});
+    SetAttribute(changed, "hf.Affiliation", identity.affiliation, true);
   }
-  if (!fields->type.empty()) {
-    identity->type = fields->type;
-    SetAttribute(changed, "hf.Type", identity->type, true);
+  if (!fields.type.empty()) {
+    identity.type = fields.type;
+    SetAttribute(changed, "hf.Type", identity.type, true);
   }
   for (const auto& [name, attribute] : InOrder(changed)) {
-    SetAttribute(identity->attributes, name, attribute.value, attribute.ecert);
-    if (attribute.value.empty()) identity->attributes.erase(name);
+    SetAttribute(identity.attributes, name, attribute.value, attribute.ecert);
+    if (attribute.value.empty()) identity.attributes.erase(name);
   }
-  if (!call.registry.HasAffiliation(identity->affiliation)) {
-    call.unknown_affiliation = identity->affiliation;
-    return Refuse(400, 58, fmt::format("Affiliation '{}' is not supported", identity->affiliation),
-                  ExplainUnknownAffiliation(call.registry, identity->affiliation));
+  if (!call.registry.HasAffiliation(identity.affiliation)) {
+    call.unknown_affiliation = identity.affiliation;
+    return Refuse(400, 58, fmt::format("Affiliation '{}' is not supported", identity.affiliation),
+                  ExplainUnknownAffiliation(call.registry, identity.affiliation));
   }
-  std::string problem = CheckManages(call.caller, *identity);
-  if (problem.empty()) problem = CheckAttributes(call.caller, fields->attributes, identity->attributes);
+  std::string problem = CheckManages(call.caller, identity);
+  if (problem.empty()) problem = CheckAttributes(call.caller, fields.attributes, identity.attributes);
   if (!problem.empty()) return Forbid(problem);
-  if (fields->max_enrollments == kNoMoreEnrollments) {
-    identity->max_enrollments = 0;
-  } else if (fields->max_enrollments != 0) {
-    const auto limit = ChooseLimit(fields->max_enrollments, call.settings.max_enrollments);
-    if (!limit) return std::unexpected(limit.error());
-    identity->max_enrollments = *limit;
+  if (fields.max_enrollments == kNoMoreEnrollments) {
+    identity.max_enrollments = 0;
+  } else if (fields.max_enrollments != 0) {
+    GRAPEVINE_ASSIGN(identity.max_enrollments, ChooseLimit(fields.max_enrollments, call.settings.max_enrollments));
   }
   Change change;
-  if (!fields->secret.empty()) {
-    identity->secret_hash = HashSecret(identity->id, fields->secret);
-    change.written.logins[identity->id] = {.enrollments = call.registry.LoginsOf(identity->id).enrollments};
+  if (!fields.secret.empty()) {
+    identity.secret_hash = HashSecret(identity.id, fields.secret);
+    change.written.logins[identity.id] = {.enrollments = call.registry.LoginsOf(identity.id).enrollments};
   }
-  change.written.identities[identity->id] = *identity;
-  if (auto committed = call.Commit(change); !committed) return std::unexpected(committed.error());
-  return DescribeChanged(call, *identity, fields->secret);
+  change.written.identities[identity.id] = identity;
+  GRAPEVINE_TRY(call.Commit(change));
+  return DescribeChanged(call, identity, fields.secret);
 }
 
 Refusable<void> PlanRemoval(const Call& call, const Identity& identity, Change& change) {
@@ -208,13 +197,12 @@ Refusable<void> PlanRemoval(const Call& call, const Identity& identity, Change& 
 
 Outcome RemoveIdentity(Call& call) {
   if (!call.settings.allows_removal) return Refuse(403, 56, "Identity removal is disabled");
-  const auto identity = FindManaged(call);
-  if (!identity) return std::unexpected(identity.error());
+  GRAPEVINE_ASSIGN(const auto& identity, FindManaged(call));
   Change change;
-  Refusable<void> done = PlanRemoval(call, *identity, change);
+  Refusable<void> done = PlanRemoval(call, identity, change);
   if (done) done = call.Commit(change);
   if (!done) return std::unexpected(done.error());
-  return DescribeChanged(call, *identity, {});
+  return DescribeChanged(call, identity, {});
 }
 
 }  // namespace grapevine::ca

@@ -79,11 +79,9 @@ base::Result<Registry> Registry::Open(base::FileSystem& files, std::string folde
   const auto file = files.OpenForRead(registry.path());
   if (!file && file.error().code == base::ErrorCode::kNotFound) return registry;
   if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->Size();
-  if (!size) return std::unexpected(size.error());
-  const auto text = (*file)->ReadAt(0, *size);
-  if (!text) return std::unexpected(text.error());
-  if (auto replayed = registry.Replay(*text); !replayed) return std::unexpected(replayed.error());
+  GRAPEVINE_ASSIGN(const auto& size, (*file)->Size());
+  GRAPEVINE_ASSIGN(const auto& text, (*file)->ReadAt(0, size));
+  GRAPEVINE_TRY(registry.Replay(text));
   return registry;
 }
 
@@ -131,15 +129,13 @@ base::Result<void> Registry::Commit(const Change& change) {
 
 base::Result<void> Registry::Append(const std::string& line) {
   if (!file_) {
-    if (auto made = files_->MakeFolder(folder_); !made) return made;
-    auto file = files_->OpenForAppend(path());
-    if (!file) return std::unexpected(file.error());
-    file_ = std::move(*file);
-    if (auto cut = file_->Truncate(size_); !cut) return cut;
-    if (auto synced = file_->Sync(); !synced) return synced;
-    if (auto synced = files_->SyncFolder(folder_); !synced) return synced;
+    GRAPEVINE_TRY(files_->MakeFolder(folder_));
+    GRAPEVINE_ASSIGN(file_, files_->OpenForAppend(path()));
+    GRAPEVINE_TRY(file_->Truncate(size_));
+    GRAPEVINE_TRY(file_->Sync());
+    GRAPEVINE_TRY(files_->SyncFolder(folder_));
   }
-  if (auto appended = file_->Append(line); !appended) return appended;
+  GRAPEVINE_TRY(file_->Append(line));
   return file_->Sync();
 }
 

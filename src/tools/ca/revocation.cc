@@ -119,50 +119,44 @@ Outcome Revoke(Call& call) {
   const std::string serial = ShortHex(call.body.Text("serial"));
   const std::string aki = ShortHex(call.body.Text("aki"));
   const bool wants_crl = call.body.Flag("gencrl");
-  if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
-  const auto change =
-      serial.empty() || aki.empty() ? RevokeIdentity(call, id) : RevokeCertificate(call, serial, aki, id);
-  if (!change) return std::unexpected(change.error());
-  if (auto committed = call.Commit(*change); !committed) return std::unexpected(committed.error());
+  GRAPEVINE_TRY(call.CheckBody());
+  GRAPEVINE_ASSIGN(const auto& change,
+                   serial.empty() || aki.empty() ? RevokeIdentity(call, id) : RevokeCertificate(call, serial, aki, id));
+  GRAPEVINE_TRY(call.Commit(change));
   nlohmann::json result = {{"RevokedCerts", nullptr}, {"CRL", ""}};
-  if (change->written.certificates.empty()) return result;
-  for (const auto& [revoked, certificate] : change->written.certificates) {
+  if (change.written.certificates.empty()) return result;
+  for (const auto& [revoked, certificate] : change.written.certificates) {
     result["RevokedCerts"].push_back({{"Serial", revoked}, {"AKI", call.issuer.aki()}});
   }
   call.warning = fmt::format(
       "revoked a certificate of '{}'. Peers accept it until the channel's configuration has the CRL; `grapevine dev "
       "user revoke` puts it there",
-      change->written.certificates.begin()->second.owner);
+      change.written.certificates.begin()->second.owner);
   if (!wants_crl) return result;
-  const auto crl = MakeCrl(call, {}, {});
-  if (!crl) return std::unexpected(crl.error());
-  result["CRL"] = *crl;
+  GRAPEVINE_ASSIGN(result["CRL"], MakeCrl(call, {}, {}));
   return result;
 }
 
 Outcome GenerateCrl(Call& call) {
   const Period revocation{call.body.When("revokedafter"), call.body.When("revokedbefore")};
   const Period expiry{call.body.When("expireafter"), call.body.When("expirebefore")};
-  if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(call.CheckBody());
   if (auto problem = CheckRight(call.caller, "hf.GenCRL"); !problem.empty()) return Forbid(problem);
   if (revocation.is_reversed() || expiry.is_reversed()) {
     return Refuse(400, 36,
                   fmt::format("Invalid '{0}after' value. It must not be a timestamp greater than '{0}before'",
                               revocation.is_reversed() ? "revoked" : "expire"));
   }
-  const auto crl = MakeCrl(call, revocation, expiry);
-  if (!crl) return std::unexpected(crl.error());
-  return nlohmann::json{{"CRL", *crl}};
+  GRAPEVINE_ASSIGN(const auto& crl, MakeCrl(call, revocation, expiry));
+  return nlohmann::json{{"CRL", crl}};
 }
 
 Outcome ListCertificates(Call& call) {
   const std::string problem = CheckRegistrar(call.caller);
   if (!problem.empty() && !CheckRight(call.caller, kRevoker).empty()) return Forbid(problem + ", and " + kRevoker);
-  const auto revoked = ReadTimeFilter(call, "revoked", "revocation");
-  if (!revoked) return std::unexpected(revoked.error());
-  const auto expired = ReadTimeFilter(call, "expired", "expiration");
-  if (!expired) return std::unexpected(expired.error());
-  const Period expiry = expired->is_excluded ? Period{.start = call.now} : expired->period;
+  GRAPEVINE_ASSIGN(const auto& revoked, ReadTimeFilter(call, "revoked", "revocation"));
+  GRAPEVINE_ASSIGN(const auto& expired, ReadTimeFilter(call, "expired", "expiration"));
+  const Period expiry = expired.is_excluded ? Period{.start = call.now} : expired.period;
   const auto matches = [&](const char* key, const std::string& value, bool is_hex) {
     const std::string wanted = call.target.Argument(key);
     return wanted.empty() || (is_hex ? ShortHex(wanted) : wanted) == value;
@@ -171,8 +165,8 @@ Outcome ListCertificates(Call& call) {
   for (const auto& [serial, issued] : call.registry.records().certificates) {
     const Identity* const owner = call.registry.Find(issued.owner);
     const bool has_wanted_state = issued.revoked_at == 0
-                                      ? !revoked->period.is_given()
-                                      : !revoked->is_excluded && revoked->period.Contains(issued.revoked_at);
+                                      ? !revoked.period.is_given()
+                                      : !revoked.is_excluded && revoked.period.Contains(issued.revoked_at);
     if (IsWithin(owner == nullptr ? "" : owner->affiliation, call.caller.affiliation) && has_wanted_state &&
         expiry.Contains(issued.expires_at) && matches("id", issued.owner, false) && matches("serial", serial, true) &&
         matches("aki", call.issuer.aki(), true)) {

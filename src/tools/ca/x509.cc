@@ -172,21 +172,19 @@ base::Result<std::string> Issuer::Sign(std::string_view type, const std::string&
 }
 
 base::Result<std::string> Issuer::Issue(const CertificateContent& content) const {
-  if (const auto valid = CheckAlternativeNames(content.alternative_names); !valid)
-    return std::unexpected(valid.error());
+  GRAPEVINE_TRY(CheckAlternativeNames(content.alternative_names));
   for (const Time time : {content.not_before, content.not_after}) {
     if (!base::FormatRfc3339(std::int64_t{time.time_since_epoch().count()}).empty()) continue;
     return base::Fail(base::ErrorCode::kInvalid, "a certificate's validity must be within the years 1 to 9999");
   }
-  auto key_id = SubjectKeyIdOf(content.public_key);
-  if (!key_id) return key_id;
+  GRAPEVINE_ASSIGN(auto&& key_id, SubjectKeyIdOf(content.public_key));
   x509::CertificateFields fields{.serial = content.serial,
                                  .issuer = root_->subject(),
                                  .subject = x509::EncodeName(content.subject),
                                  .not_before = content.not_before,
                                  .not_after = content.not_after,
                                  .public_key = content.public_key,
-                                 .subject_key_id = std::move(*key_id),
+                                 .subject_key_id = std::move(key_id),
                                  .authority_key_id = *root_->subject_key_identifier(),
                                  .alternative_names = content.alternative_names,
                                  .fabric_attributes = content.attributes ? EncodeAttributes(*content.attributes) : ""};
@@ -201,7 +199,7 @@ base::Result<std::string> Issuer::Issue(const CertificateContent& content) const
 }
 
 base::Result<std::string> Issuer::Extend(const msp::Certificate& certificate, Time not_after) const {
-  if (const auto own = certificate.CheckSignatureFrom(*root_); !own) return std::unexpected(own.error());
+  GRAPEVINE_TRY(certificate.CheckSignatureFrom(*root_));
   const OpenSslPointer<X509, X509_free> copy(X509_dup(certificate.x509()));
   if (!copy || ASN1_TIME_set(X509_getm_notAfter(copy.get()), not_after.time_since_epoch().count()) == nullptr) {
     return OpenSslFailure("the certificate cannot be renewed");

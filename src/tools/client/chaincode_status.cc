@@ -64,27 +64,24 @@ std::string FindMissingStep(const json& chaincode, const std::string& channel, c
 Result<json> DescribeOneChaincode(LifecycleClient& lifecycle, const std::string& name,
                                   const std::vector<std::string>* installed) {
   json chaincode = {{"name", name}};
-  const auto committed = lifecycle.FindCommitted(name);
-  if (!committed) return std::unexpected(committed.error());
-  if (*committed) {
-    chaincode["committed"] = DescribeTerms((*committed)->terms);
-    chaincode["committed"]["approvals"] = (*committed)->approvals;
+  GRAPEVINE_ASSIGN(const auto& committed, lifecycle.FindCommitted(name));
+  if (committed) {
+    chaincode["committed"] = DescribeTerms(committed->terms);
+    chaincode["committed"]["approvals"] = committed->approvals;
   }
   if (installed == nullptr) return chaincode;
-  const auto approved = lifecycle.FindApproved(name);
-  if (!approved) return std::unexpected(approved.error());
-  if (!*approved) {
+  GRAPEVINE_ASSIGN(const auto& approved, lifecycle.FindApproved(name));
+  if (!approved) {
     chaincode["installed"] =
         std::ranges::any_of(*installed, [&](const std::string& id) { return id.starts_with(name); });
     return chaincode;
   }
-  chaincode["approved"] = DescribeTerms((*approved)->terms);
-  chaincode["approved"]["packageId"] = (*approved)->package_id;
-  chaincode["installed"] = std::ranges::count(*installed, (*approved)->package_id) > 0;
-  if (!*committed || (*approved)->terms.sequence() > (*committed)->terms.sequence()) {
-    const auto readiness = lifecycle.CheckReadiness((*approved)->terms);
-    if (!readiness) return std::unexpected(readiness.error());
-    chaincode["approved"]["approvals"] = readiness->approvals;
+  chaincode["approved"] = DescribeTerms(approved->terms);
+  chaincode["approved"]["packageId"] = approved->package_id;
+  chaincode["installed"] = std::ranges::count(*installed, approved->package_id) > 0;
+  if (!committed || approved->terms.sequence() > committed->terms.sequence()) {
+    GRAPEVINE_ASSIGN(const auto& readiness, lifecycle.CheckReadiness(approved->terms));
+    chaincode["approved"]["approvals"] = readiness.approvals;
   }
   return chaincode;
 }
@@ -145,23 +142,21 @@ json DescribeTerms(const ChaincodeTerms& terms) {
 Result<json> DescribeChaincodeStatus(PeerClient& peer, const std::string& channel, const std::string& name,
                                      const json& executed) {
   LifecycleClient lifecycle(peer, channel);
-  const auto names = name.empty() ? lifecycle.Defined() : std::vector<std::string>{name};
-  if (!names) return std::unexpected(names.error());
+  GRAPEVINE_ASSIGN(const auto& names, name.empty() ? lifecycle.Defined() : std::vector<std::string>{name});
   const auto installed = lifecycle.Installed();
   json status = {{"channel", channel}, {"chaincodes", json::array()}};
   if (installed) status["installed"] = *installed;
-  for (const std::string& each : *names) {
-    auto chaincode = DescribeOneChaincode(lifecycle, each, installed ? &*installed : nullptr);
-    if (!chaincode) return chaincode;
+  for (const std::string& each : names) {
+    GRAPEVINE_ASSIGN(auto&& chaincode, DescribeOneChaincode(lifecycle, each, installed ? &*installed : nullptr));
     for (const json& entry : executed) {
       if (entry.value("name", "") != each) continue;
-      (*chaincode)["running"] = entry.value("running", false);
-      if (entry.contains("failure")) (*chaincode)["failure"] = entry["failure"];
+      chaincode["running"] = entry.value("running", false);
+      if (entry.contains("failure")) chaincode["failure"] = entry["failure"];
     }
-    const std::string missing = FindMissingStep(*chaincode, channel, peer.profile().msp_id, installed.has_value());
-    chaincode->erase("failure");
-    if (!missing.empty()) (*chaincode)["missing"] = missing;
-    status["chaincodes"].push_back(std::move(*chaincode));
+    const std::string missing = FindMissingStep(chaincode, channel, peer.profile().msp_id, installed.has_value());
+    chaincode.erase("failure");
+    if (!missing.empty()) chaincode["missing"] = missing;
+    status["chaincodes"].push_back(std::move(chaincode));
   }
   return status;
 }

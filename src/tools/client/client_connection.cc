@@ -23,12 +23,10 @@ Result<rpc::TlsClientConfig> LoadTls(const DialSettings& settings) {
   if (!trust) return base::Wrap(trust.error(), "the TLS root certificate '{}'", settings.root_file);
   Result<std::shared_ptr<const rpc::TlsIdentity>> identity = settings.identity;
   if (!settings.certificate_file.empty()) {
-    const auto certificate =
-        encoding::DecodeFile(runtime::ReadFile(settings.certificate_file, "the TLS client certificate"));
-    if (!certificate) return std::unexpected(certificate.error());
-    const auto key = encoding::DecodeFile(runtime::ReadFile(settings.key_file, "the TLS client key"));
-    if (!key) return std::unexpected(key.error());
-    identity = rpc::TlsIdentity::FromPem(*certificate, *key);
+    GRAPEVINE_ASSIGN(const auto& certificate,
+                     encoding::DecodeFile(runtime::ReadFile(settings.certificate_file, "the TLS client certificate")));
+    GRAPEVINE_ASSIGN(const auto& key, encoding::DecodeFile(runtime::ReadFile(settings.key_file, "the TLS client key")));
+    identity = rpc::TlsIdentity::FromPem(certificate, key);
     if (!identity) return base::Wrap(identity.error(), "the TLS client certificate '{}'", settings.certificate_file);
   }
   return rpc::TlsClientConfig{.identity = [own = *identity] { return own; },
@@ -41,23 +39,21 @@ Result<rpc::TlsClientConfig> LoadTls(const DialSettings& settings) {
 
 Result<std::unique_ptr<ClientConnection>> ClientConnection::Dial(Waiter& waiter, base::Workers& workers,
                                                                  const DialSettings& settings) {
-  const auto endpoint = EndpointOfTarget(settings.address);
-  if (!endpoint) return std::unexpected(endpoint.error());
+  GRAPEVINE_ASSIGN(const auto& endpoint, EndpointOfTarget(settings.address));
   std::unique_ptr<ClientConnection> client(new ClientConnection(waiter, settings.address));
   rpc::ClientOptions options;
   options.limits = settings.limits;
   options.proxies = settings.proxies;
   if (!settings.root_file.empty() || !settings.root_pem.empty()) {
-    auto tls = LoadTls(settings);
-    if (!tls) return std::unexpected(tls.error());
-    if (const auto own = tls->identity()) client->certificate_hash_ = crypto::Sha256(own->certificate()).ToString();
-    options.tls = std::move(*tls);
+    GRAPEVINE_ASSIGN(auto&& tls, LoadTls(settings));
+    if (const auto own = tls.identity()) client->certificate_hash_ = crypto::Sha256(own->certificate()).ToString();
+    options.tls = std::move(tls);
     options.tls->workers = &workers;
   }
   client->transport_ = std::make_unique<rpc::GrpcTransport>(waiter.loop(), workers, std::move(options));
   auto connection = waiter.For<std::unique_ptr<base::Connection>>(
       [&](auto done) {
-        return client->transport_->DialOnce(*endpoint, std::min(settings.timeout, Waiter::kForever), std::move(done));
+        return client->transport_->DialOnce(endpoint, std::min(settings.timeout, Waiter::kForever), std::move(done));
       },
       Waiter::kForever, "a connection");
   if (!connection) return std::unexpected(connection.error());

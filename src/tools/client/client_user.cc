@@ -54,16 +54,14 @@ Result<std::string> ClientUser::MakeProposal(const ChaincodeRequest& request, co
   proposal.set_header(header.SerializeAsString());
   proposal.set_payload(payload.SerializeAsString());
   signed_proposal.set_proposal_bytes(proposal.SerializeAsString());
-  auto signature = Sign(signed_proposal.proposal_bytes());
-  if (!signature) return signature;
-  signed_proposal.set_signature(std::move(*signature));
+  GRAPEVINE_ASSIGN(auto&& signature, Sign(signed_proposal.proposal_bytes()));
+  signed_proposal.set_signature(std::move(signature));
   return channel.tx_id();
 }
 
 Result<std::string> ClientUser::SignEnvelope(common::Envelope envelope) const {
-  auto signature = Sign(envelope.payload());
-  if (!signature) return signature;
-  envelope.set_signature(std::move(*signature));
+  GRAPEVINE_ASSIGN(auto&& signature, Sign(envelope.payload()));
+  envelope.set_signature(std::move(signature));
   return envelope.SerializeAsString();
 }
 

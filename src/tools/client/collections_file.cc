@@ -113,37 +113,33 @@ class MemberReader {
 
 Result<void> ReadEndorsementPolicy(const ordered_json& described, protos::StaticCollectionConfig& collection) {
   if (described.is_null()) return {};
-  if (auto checked = CheckCollectionKeys(described, true); !checked) return checked;
+  GRAPEVINE_TRY(CheckCollectionKeys(described, true));
   MemberReader members(described);
   const std::string signature = members.Read("signaturePolicy", std::string());
   const std::string reference = members.Read("channelConfigPolicy", std::string());
-  if (auto read = members.outcome(); !read) return read;
+  GRAPEVINE_TRY(members.outcome());
   if (!described.is_object() || (!signature.empty() && !reference.empty())) {
     return Fail(ErrorCode::kInvalid, "endorsementPolicy must have either signaturePolicy or channelConfigPolicy");
   }
   if (!reference.empty()) collection.mutable_endorsement_policy()->set_channel_config_policy_reference(reference);
   if (signature.empty()) return {};
-  auto policy = ParsePolicyText(signature);
-  if (!policy) return std::unexpected(policy.error());
-  *collection.mutable_endorsement_policy()->mutable_signature_policy() = std::move(*policy);
+  GRAPEVINE_ASSIGN(*collection.mutable_endorsement_policy()->mutable_signature_policy(), ParsePolicyText(signature));
   return {};
 }
 
 Result<void> ReadCollection(const ordered_json& described, protos::StaticCollectionConfig& collection) {
   MemberReader members(described);
   collection.set_name(members.Read("name", std::string()));
-  if (auto checked = CheckCollectionKeys(described, false); !checked) return checked;
+  GRAPEVINE_TRY(CheckCollectionKeys(described, false));
   collection.set_required_peer_count(members.Read("requiredPeerCount", 0));
   collection.set_maximum_peer_count(members.Read("maxPeerCount", 1));
   collection.set_block_to_live(members.Read("blockToLive", std::uint64_t{0}));
   collection.set_member_only_read(members.Read("memberOnlyRead", false));
   collection.set_member_only_write(members.Read("memberOnlyWrite", false));
   const std::string text = members.Read("policy", std::string());
-  if (auto read = members.outcome(); !read) return read;
+  GRAPEVINE_TRY(members.outcome());
   if (collection.name().empty() || text.empty()) return Fail(ErrorCode::kInvalid, "it needs a name and a policy");
-  auto policy = ParsePolicyText(text);
-  if (!policy) return std::unexpected(policy.error());
-  *collection.mutable_member_orgs_policy()->mutable_signature_policy() = std::move(*policy);
+  GRAPEVINE_ASSIGN(*collection.mutable_member_orgs_policy()->mutable_signature_policy(), ParsePolicyText(text));
   return ReadEndorsementPolicy(members.Find("endorsementPolicy"), collection);
 }
 

@@ -60,34 +60,32 @@ std::string ApprovalArgument(const ChaincodeTerms& terms, const std::string& pac
 
 template <typename Answer>
 Result<Answer> LifecycleClient::Ask(const std::string& channel, const char* function, std::string argument) {
-  const auto payload = peer_.Propose(LifecycleRequest(channel, function, std::move(argument)));
-  if (!payload) return std::unexpected(payload.error());
-  return ReadLifecycleAnswer<Answer>(function, *payload);
+  GRAPEVINE_ASSIGN(const auto& payload, peer_.Propose(LifecycleRequest(channel, function, std::move(argument))));
+  return ReadLifecycleAnswer<Answer>(function, payload);
 }
 
 Result<void> LifecycleClient::Submit(const char* function, std::string argument, std::vector<std::string> endorsers) {
   ChaincodeRequest request = LifecycleRequest(channel_, function, std::move(argument));
   request.organizations = std::move(endorsers);
-  const auto committed = peer_.Submit(request);
-  if (!committed) return std::unexpected(committed.error());
-  if (committed->code == 0) return {};
-  return Fail(ErrorCode::kInvalid, "{} is invalid in block {}: {}", function, committed->block,
-              validation::CodeName(static_cast<std::uint8_t>(committed->code)));
+  GRAPEVINE_ASSIGN(const auto& committed, peer_.Submit(request));
+  if (committed.code == 0) return {};
+  return Fail(ErrorCode::kInvalid, "{} is invalid in block {}: {}", function, committed.block,
+              validation::CodeName(static_cast<std::uint8_t>(committed.code)));
 }
 
 Result<std::vector<std::string>> LifecycleClient::Installed() {
-  const auto answer = Ask<::lifecycle::QueryInstalledChaincodesResult>("", "QueryInstalledChaincodes", "");
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_ASSIGN(const auto& answer,
+                   Ask<::lifecycle::QueryInstalledChaincodesResult>("", "QueryInstalledChaincodes", ""));
   std::vector<std::string> ids;
-  for (const auto& package : answer->installed_chaincodes()) ids.push_back(package.package_id());
+  for (const auto& package : answer.installed_chaincodes()) ids.push_back(package.package_id());
   return ids;
 }
 
 Result<std::vector<std::string>> LifecycleClient::Defined() {
-  const auto answer = Ask<::lifecycle::QueryChaincodeDefinitionsResult>(channel_, "QueryChaincodeDefinitions", "");
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_ASSIGN(const auto& answer,
+                   Ask<::lifecycle::QueryChaincodeDefinitionsResult>(channel_, "QueryChaincodeDefinitions", ""));
   std::vector<std::string> names;
-  for (const auto& definition : answer->chaincode_definitions()) names.push_back(definition.name());
+  for (const auto& definition : answer.chaincode_definitions()) names.push_back(definition.name());
   std::ranges::sort(names);
   return names;
 }
@@ -118,13 +116,12 @@ Result<std::optional<LifecycleClient::Approved>> LifecycleClient::FindApproved(c
 }
 
 Result<LifecycleClient::Readiness> LifecycleClient::CheckReadiness(const ChaincodeTerms& terms) {
-  const auto answer =
-      Ask<::lifecycle::CheckCommitReadinessResult>(channel_, "CheckCommitReadiness", terms.SerializeAsString());
-  if (!answer) return std::unexpected(answer.error());
-  Readiness readiness{.approvals = {answer->approvals().begin(), answer->approvals().end()},
+  GRAPEVINE_ASSIGN(const auto& answer, Ask<::lifecycle::CheckCommitReadinessResult>(channel_, "CheckCommitReadiness",
+                                                                                    terms.SerializeAsString()));
+  Readiness readiness{.approvals = {answer.approvals().begin(), answer.approvals().end()},
                       .mismatches = {},
-                      .reports_mismatches = !answer->mismatches().empty()};
-  for (const auto& [msp_id, parts] : answer->mismatches()) {
+                      .reports_mismatches = !answer.mismatches().empty()};
+  for (const auto& [msp_id, parts] : answer.mismatches()) {
     // A peer names the whole record if the organisation has no approval for this sequence.
     if (parts.items().empty() || parts.items(0) == "ChaincodeParameters") continue;
     readiness.mismatches[msp_id] = {parts.items().begin(), parts.items().end()};
@@ -135,10 +132,9 @@ Result<LifecycleClient::Readiness> LifecycleClient::CheckReadiness(const Chainco
 Result<std::string> LifecycleClient::Download(const std::string& package_id) {
   ::lifecycle::GetInstalledChaincodePackageArgs question;
   question.set_package_id(package_id);
-  const auto answer = Ask<::lifecycle::GetInstalledChaincodePackageResult>("", "GetInstalledChaincodePackage",
-                                                                           question.SerializeAsString());
-  if (!answer) return std::unexpected(answer.error());
-  return answer->chaincode_install_package();
+  GRAPEVINE_ASSIGN(const auto& answer, Ask<::lifecycle::GetInstalledChaincodePackageResult>(
+                                           "", "GetInstalledChaincodePackage", question.SerializeAsString()));
+  return answer.chaincode_install_package();
 }
 
 Result<void> LifecycleClient::Install(std::string package) {

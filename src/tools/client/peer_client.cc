@@ -143,16 +143,14 @@ PeerClient::PeerClient(base::Workers& workers, ClientProfile profile, ClientUser
 
 Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Workers& workers,
                                                         const ClientProfile& profile) {
-  auto user = LoadUserOf(profile, waiter.loop().WallNow());
-  if (!user) return std::unexpected(user.error());
-  const auto settings = DialSettingsOf(profile);
-  if (!settings) return std::unexpected(settings.error());
-  auto connection = ClientConnection::Dial(waiter, workers, *settings);
+  GRAPEVINE_ASSIGN(auto&& user, LoadUserOf(profile, waiter.loop().WallNow()));
+  GRAPEVINE_ASSIGN(const auto& settings, DialSettingsOf(profile));
+  auto connection = ClientConnection::Dial(waiter, workers, settings);
   if (!connection) {
     return base::Wrap(connection.error(), "cannot reach the peer at {} {} TLS", profile.address,
                       profile.has_tls() ? "with" : "without");
   }
-  return std::unique_ptr<PeerClient>(new PeerClient(workers, profile, std::move(*user), std::move(*connection)));
+  return std::unique_ptr<PeerClient>(new PeerClient(workers, profile, std::move(user), std::move(*connection)));
 }
 
 template <typename Response, typename Request>
@@ -168,11 +166,10 @@ Result<Response> PeerClient::Call(const char* method, const Request& request) {
 
 Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {
   protos::SignedProposal proposal;
-  if (auto id = user_.MakeProposal(request, connection_->certificate_hash(), proposal); !id) return id;
-  const auto answer = Call<protos::ProposalResponse>(methods::kProcessProposal, proposal);
-  if (!answer) return std::unexpected(answer.error());
-  last_endorser_ = answer->endorsement().endorser();
-  const protos::Response& response = answer->response();
+  GRAPEVINE_TRY(user_.MakeProposal(request, connection_->certificate_hash(), proposal));
+  GRAPEVINE_ASSIGN(const auto& answer, Call<protos::ProposalResponse>(methods::kProcessProposal, proposal));
+  last_endorser_ = answer.endorsement().endorser();
+  const protos::Response& response = answer.response();
   if (response.status() < kFirstErrorStatus) return response.payload();
   return Fail(response.status() == kStatusNotFound ? ErrorCode::kNotFound : ErrorCode::kInvalid, "{}",
               response.message());
@@ -180,15 +177,14 @@ Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {
 
 Result<std::string> PeerClient::Evaluate(const ChaincodeRequest& request) {
   ::gateway::EvaluateRequest evaluate;
-  auto id = user_.MakeProposal(request, connection_->certificate_hash(), *evaluate.mutable_proposed_transaction());
-  if (!id) return id;
-  last_id_ = *id;
-  evaluate.set_transaction_id(*id);
+  GRAPEVINE_ASSIGN(auto&& id, user_.MakeProposal(request, connection_->certificate_hash(),
+                                                 *evaluate.mutable_proposed_transaction()));
+  last_id_ = id;
+  evaluate.set_transaction_id(id);
   evaluate.set_channel_id(request.channel);
   evaluate.mutable_target_organizations()->Add(request.organizations.begin(), request.organizations.end());
-  const auto answer = Call<::gateway::EvaluateResponse>(methods::kEvaluate, evaluate);
-  if (!answer) return std::unexpected(answer.error());
-  return answer->result().payload();
+  GRAPEVINE_ASSIGN(const auto& answer, Call<::gateway::EvaluateResponse>(methods::kEvaluate, evaluate));
+  return answer.result().payload();
 }
 
 Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, const std::string& id) {
@@ -222,14 +218,12 @@ Result<std::vector<DiscoveredPeer>> PeerClient::DiscoverPeers(const std::string&
   request.mutable_queries(0)->mutable_peer_query();
   ::discovery::SignedRequest sent;
   sent.set_payload(request.SerializeAsString());
-  const auto signature = user_.Sign(sent.payload());
-  if (!signature) return std::unexpected(signature.error());
-  sent.set_signature(*signature);
-  const auto result = connection.Call(methods::kDiscover, sent.SerializeAsString(), kPeerListTimeout);
-  if (!result) return std::unexpected(result.error());
-  if (!result->status.ok()) return std::unexpected(ErrorOfStatus(result->status));
+  GRAPEVINE_ASSIGN(const auto& signature, user_.Sign(sent.payload()));
+  sent.set_signature(signature);
+  GRAPEVINE_ASSIGN(const auto& result, connection.Call(methods::kDiscover, sent.SerializeAsString(), kPeerListTimeout));
+  if (!result.status.ok()) return std::unexpected(ErrorOfStatus(result.status));
   ::discovery::Response response;
-  if (!response.ParseFromString(result->response.ToString()) || response.results().empty())
+  if (!response.ParseFromString(result.response.ToString()) || response.results().empty())
     return Fail(ErrorCode::kInvalid, "the answer of {} cannot be read", profile_.address);
   if (response.results(0).has_error()) return Fail(ErrorCode::kInvalid, "{}", response.results(0).error().content());
   return ReadDiscoveredPeers(response.results(0).members());
@@ -253,29 +247,26 @@ Result<void> PeerClient::Order(const std::string& channel, const std::string& id
 Result<SubmittedTransaction> PeerClient::SubmitWithoutWaiting(
     const ChaincodeRequest& request, const std::function<void(const std::string& id)>& before_sending) {
   ::gateway::EndorseRequest endorse;
-  const auto id = user_.MakeProposal(request, connection_->certificate_hash(), *endorse.mutable_proposed_transaction());
-  if (!id) return std::unexpected(id.error());
-  last_id_ = *id;
-  endorse.set_transaction_id(*id);
+  GRAPEVINE_ASSIGN(const auto& id, user_.MakeProposal(request, connection_->certificate_hash(),
+                                                      *endorse.mutable_proposed_transaction()));
+  last_id_ = id;
+  endorse.set_transaction_id(id);
   endorse.set_channel_id(request.channel);
   endorse.mutable_endorsing_organizations()->Add(request.organizations.begin(), request.organizations.end());
-  const auto endorsed = Call<::gateway::EndorseResponse>(methods::kEndorse, endorse);
-  if (!endorsed) return std::unexpected(endorsed.error());
-  const auto signature = user_.Sign(endorsed->prepared_transaction().payload());
-  if (!signature) return std::unexpected(signature.error());
-  common::Envelope transaction = endorsed->prepared_transaction();
-  transaction.set_signature(*signature);
-  if (before_sending) before_sending(*id);
-  if (auto sent = Order(request.channel, *id, std::move(transaction)); !sent) return std::unexpected(sent.error());
-  return SubmittedTransaction{.id = *id, .result = ResultIn(endorsed->prepared_transaction())};
+  GRAPEVINE_ASSIGN(const auto& endorsed, Call<::gateway::EndorseResponse>(methods::kEndorse, endorse));
+  GRAPEVINE_ASSIGN(const auto& signature, user_.Sign(endorsed.prepared_transaction().payload()));
+  common::Envelope transaction = endorsed.prepared_transaction();
+  transaction.set_signature(signature);
+  if (before_sending) before_sending(id);
+  GRAPEVINE_TRY(Order(request.channel, id, std::move(transaction)));
+  return SubmittedTransaction{.id = id, .result = ResultIn(endorsed.prepared_transaction())};
 }
 
 Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
                                                 const std::function<void(const std::string& id)>& before_sending) {
-  const auto submitted = SubmitWithoutWaiting(request, before_sending);
-  if (!submitted) return std::unexpected(submitted.error());
+  GRAPEVINE_ASSIGN(const auto& submitted, SubmitWithoutWaiting(request, before_sending));
   ::gateway::CommitStatusRequest question;
-  question.set_transaction_id(submitted->id);
+  question.set_transaction_id(submitted.id);
   question.set_channel_id(request.channel);
   question.set_identity(user_.identity());
   ::gateway::SignedCommitStatusRequest signed_question;
@@ -286,10 +277,10 @@ Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
                                 : std::unexpected(signature.error());
   if (!status) {
     return WithAdvice(base::Wrap(status.error(), "the transaction is submitted, but no commit was reported").error(),
-                      UnknownTransactionAdvice(request.channel, submitted->id));
+                      UnknownTransactionAdvice(request.channel, submitted.id));
   }
   return CommittedTransaction{
-      .id = submitted->id, .block = status->block_number(), .code = status->result(), .result = submitted->result};
+      .id = submitted.id, .block = status->block_number(), .code = status->result(), .result = submitted.result};
 }
 
 }  // namespace grapevine::app

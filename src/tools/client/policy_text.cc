@@ -27,7 +27,7 @@ class PolicyParser {
 
   Result<common::SignaturePolicyEnvelope> Parse() {
     const std::size_t parentheses = TakeOpening();
-    if (auto read = ReadGate(*policy_.mutable_rule(), 0); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(ReadGate(*policy_.mutable_rule(), 0));
     if (!TakeClosing(parentheses)) return Expected(")");
     Take(';');
     SkipSpace();
@@ -54,8 +54,8 @@ class PolicyParser {
     Principals principals;
     do {
       const std::size_t parentheses = TakeOpening();
-      auto read = TakeQuote() ? ReadPrincipal(*rules.add_rules(), principals) : ReadGate(*rules.add_rules(), depth + 1);
-      if (!read) return read;
+      GRAPEVINE_TRY(TakeQuote() ? ReadPrincipal(*rules.add_rules(), principals)
+                                : ReadGate(*rules.add_rules(), depth + 1));
       if (!TakeClosing(parentheses)) return Expected(")");
     } while (Take(',') && !IsNext(')'));
     // Approvals are compared byte for byte, and Fabric numbers the principals of inner gates first.

@@ -55,9 +55,7 @@ Result<DialSettings> DialSettingsOf(const ClientProfile& profile) {
     settings.key_file = profile.tls_key_file;
     return settings;
   }
-  auto identity = runtime::LoadClientTlsIdentity(TokenSettingsOf(profile));
-  if (!identity) return std::unexpected(identity.error());
-  settings.identity = std::move(*identity);
+  GRAPEVINE_ASSIGN(settings.identity, runtime::LoadClientTlsIdentity(TokenSettingsOf(profile)));
   return settings;
 }
 

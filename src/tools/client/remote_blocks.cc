@@ -58,8 +58,7 @@ class RemoteBlocks::Stream final : base::StreamHandler {
 
   // Returns the next DeliverResponse. The end of the stream is an error.
   Result<base::Bytes> NextResponse(base::Duration limit) {
-    const auto waited = server_.connection_.waiter().Until([&] { return end_ || !queue_.empty(); }, limit, "a block");
-    if (!waited) return std::unexpected(waited.error());
+    GRAPEVINE_TRY(server_.connection_.waiter().Until([&] { return end_ || !queue_.empty(); }, limit, "a block"));
     if (queue_.empty()) {
       const bool is_lasting = end_->code == base::StatusCode::kUnimplemented;
       return Fail(is_lasting ? ErrorCode::kInvalid : ErrorCode::kUnavailable, "{} has stopped delivering blocks: {}",
@@ -74,19 +73,18 @@ class RemoteBlocks::Stream final : base::StreamHandler {
 
   // Returns the next block. A status in its place is an error.
   Result<RemoteBlock> NextBlock(base::Duration limit) {
-    const auto response = NextResponse(limit);
-    if (!response) return std::unexpected(response.error());
-    wire::FieldReader fields(*response);
+    GRAPEVINE_ASSIGN(const auto& response, NextResponse(limit));
+    wire::FieldReader fields(response);
     fields.Next();
     const wire::Field& content = fields.field();
     if (content.IsVarint(protos::DeliverResponse::kStatusFieldNumber)) return Refusal(content.integer);
-    RemoteBlock block{.bytes = response->Slice(content.bytes), .view = {}};
+    RemoteBlock block{.bytes = response.Slice(content.bytes), .view = {}};
     if (content.IsBytes(protos::DeliverResponse::kBlockAndPrivateDataFieldNumber)) {
-      block.bytes = response->Slice(ledger::BytesField(content.bytes, protos::BlockAndPrivateData::kBlockFieldNumber));
+      block.bytes = response.Slice(ledger::BytesField(content.bytes, protos::BlockAndPrivateData::kBlockFieldNumber));
       for (wire::FieldReader entries(content.bytes); entries.Next();) {
         if (!entries.field().IsBytes(protos::BlockAndPrivateData::kPrivateDataMapFieldNumber)) continue;
         const ByteView entry = entries.field().bytes;
-        block.private_data[ledger::VarintField(entry, 1)] = response->Slice(ledger::BytesField(entry, 2));
+        block.private_data[ledger::VarintField(entry, 1)] = response.Slice(ledger::BytesField(entry, 2));
       }
     }
     auto view = ledger::ParseBlock(block.bytes);
@@ -142,29 +140,26 @@ Result<RemoteBlock> RemoteBlocks::ReadEnd(bool is_newest) const {
   seek.set_behavior(::orderer::SeekInfo::FAIL_IF_NOT_READY);
   is_newest ? void(seek.mutable_start()->mutable_newest()) : void(seek.mutable_start()->mutable_oldest());
   *seek.mutable_stop() = seek.start();
-  const auto stream = Stream::Open(*this, method(), {seek});
-  if (!stream) return std::unexpected(stream.error());
-  return (*stream)->NextBlock(PeerClient::kCallTimeout);
+  GRAPEVINE_ASSIGN(const auto& stream, Stream::Open(*this, method(), {seek}));
+  return stream->NextBlock(PeerClient::kCallTimeout);
 }
 
 Result<RemoteChainInfo> RemoteBlocks::ReadInfo() const {
   if (peer_ == nullptr) {
-    const auto newest = ReadEnd(/*is_newest=*/true);
-    if (!newest) return std::unexpected(newest.error());
-    const msp::BlockHeader& header = newest->view.header;
+    GRAPEVINE_ASSIGN(const auto& newest, ReadEnd(/*is_newest=*/true));
+    const msp::BlockHeader& header = newest.view.header;
     return RemoteChainInfo{header.number + 1, {header.Hash().ToString(), std::string(header.previous_hash)}};
   }
-  const auto info = peer_->Propose({.channel = channel_, .chaincode = "qscc", .arguments = {"GetChainInfo", channel_}});
-  if (!info) return std::unexpected(info.error());
-  return RemoteChainInfo{ledger::VarintField(*info, 1),
-                         {std::string(ledger::BytesField(*info, 2)), std::string(ledger::BytesField(*info, 3))}};
+  GRAPEVINE_ASSIGN(const auto& info,
+                   peer_->Propose({.channel = channel_, .chaincode = "qscc", .arguments = {"GetChainInfo", channel_}}));
+  return RemoteChainInfo{ledger::VarintField(info, 1),
+                         {std::string(ledger::BytesField(info, 2)), std::string(ledger::BytesField(info, 3))}};
 }
 
 Result<std::uint64_t> RemoteBlocks::FindFirstBlock() const {
   if (peer_ == nullptr) {
-    const auto oldest = ReadEnd(/*is_newest=*/false);
-    if (!oldest) return std::unexpected(oldest.error());
-    return oldest->view.header.number;
+    GRAPEVINE_ASSIGN(const auto& oldest, ReadEnd(/*is_newest=*/false));
+    return oldest.view.header.number;
   }
   const auto genesis =
       peer_->Propose({.channel = channel_, .chaincode = "qscc", .arguments = {"GetBlockByNumber", channel_, "0"}});
@@ -201,9 +196,8 @@ Result<void> RemoteBlocks::ReadRange(const RemoteRange& range, const Visitor& vi
       return Fail(ErrorCode::kInvalid, "{} has delivered block {} in place of block {}", connection_.address(),
                   block->view.header.number, number);
     }
-    const auto goes_on = visit(*block);
-    if (!goes_on) return std::unexpected(goes_on.error());
-    if (!*goes_on || number == range.last) return {};
+    GRAPEVINE_ASSIGN(const auto& goes_on, visit(*block));
+    if (!goes_on || number == range.last) return {};
   }
 }
 
@@ -220,9 +214,8 @@ Result<RemoteBlock> RemoteBlocks::Read(std::uint64_t number) const {
 Result<RemoteBlock> RemoteBlocks::ReadConfig() const {
   auto newest = ReadEnd(/*is_newest=*/true);
   if (!newest || ledger::IsConfigBlock(newest->view)) return newest;
-  const auto number = ledger::LastConfigNumber(newest->view);
-  if (!number) return std::unexpected(number.error());
-  return Read(*number);
+  GRAPEVINE_ASSIGN(const auto& number, ledger::LastConfigNumber(newest->view));
+  return Read(number);
 }
 
 std::vector<base::Bytes> RemoteBlocks::ReadBatch(const std::set<std::uint64_t>& numbers, std::uint64_t newest,
@@ -257,10 +250,10 @@ std::vector<base::Bytes> RemoteBlocks::ReadBatch(const std::set<std::uint64_t>& 
 }
 
 Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer) {
-  const auto payload = peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}});
-  if (!payload) return std::unexpected(payload.error());
+  GRAPEVINE_ASSIGN(const auto& payload,
+                   peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}}));
   protos::ChannelQueryResponse joined;
-  joined.ParseFromString(*payload);
+  joined.ParseFromString(payload);
   std::vector<std::string> names;
   for (const protos::ChannelInfo& channel : joined.channels()) names.push_back(channel.channel_id());
   if (names.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel: `grapevine channel join -b BLOCK`");

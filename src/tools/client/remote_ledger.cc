@@ -33,9 +33,8 @@ RemoteLedger::RemoteLedger(PeerClient& peer, std::string channel, std::uint64_t 
 
 Result<std::unique_ptr<RemoteLedger>> RemoteLedger::Open(PeerClient& peer, std::string channel, std::uint64_t height) {
   if (height == 0) {
-    const auto info = RemoteBlocks(peer, channel).ReadInfo();
-    if (!info) return std::unexpected(info.error());
-    height = info->height;
+    GRAPEVINE_ASSIGN(const auto& info, RemoteBlocks(peer, channel).ReadInfo());
+    height = info.height;
   }
   return std::unique_ptr<RemoteLedger>(new RemoteLedger(peer, std::move(channel), height));
 }
@@ -154,8 +153,7 @@ Result<validation::KeyHistory> RemoteLedger::ReadHistory(ByteView chaincode, Byt
       if (!entry.value("deleted", false)) history.changes.back().value = BytesOfEntry(entry);
     }
   };
-  const auto asked = AskState(peer_, channel_, {"GetHistory", std::string(chaincode), std::string(key)}, read);
-  if (!asked) return std::unexpected(asked.error());
+  GRAPEVINE_TRY(AskState(peer_, channel_, {"GetHistory", std::string(chaincode), std::string(key)}, read));
   return history;
 }
 

@@ -80,7 +80,7 @@ Result<void> WalkSourceFolder(const SourceLayout& layout, const std::filesystem:
 
 Result<ChaincodeSource> CollectFolder(const SourceLayout& layout) {
   ChaincodeSource source{.path = layout.folder, .files = {}};
-  if (const auto added = AddSourceFiles(layout, source.files); !added) return std::unexpected(added.error());
+  GRAPEVINE_TRY(AddSourceFiles(layout, source.files));
   if (source.files.empty()) return Fail(ErrorCode::kNotFound, "no source files found in '{}'", source.path);
   return source;
 }
@@ -141,7 +141,7 @@ Result<void> AddSourceFiles(const SourceLayout& layout, PackedFiles& files) {
     if (!content) return std::unexpected(content.error());
     if (name.starts_with("META-INF/")) {
       *content = encoding::DecodeText(std::move(*content));  // Fabric's peers take no byte-order mark
-      if (auto checked = CheckIndexFile(name, *content); !checked) return checked;
+      GRAPEVINE_TRY(CheckIndexFile(name, *content));
     }
     files[name] = std::move(*content);
     return {};

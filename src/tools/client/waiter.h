@@ -42,9 +42,7 @@ class Waiter {
     std::optional<base::Result<T>> outcome;
     const base::Lifetime waiting;
     const base::Handle operation = begin(waiting.Guard([&](base::Result<T> result) { outcome = std::move(result); }));
-    if (auto waited = Until([&] { return outcome.has_value(); }, limit, what); !waited) {
-      return std::unexpected(waited.error());
-    }
+    GRAPEVINE_TRY(Until([&] { return outcome.has_value(); }, limit, what));
     return std::move(*outcome);
   }
 

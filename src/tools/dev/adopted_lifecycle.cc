@@ -23,9 +23,8 @@ chaincode::ReadKey AdoptedLifecycle::PublicKeys() const {
 }
 
 Result<std::optional<ChaincodeTerms>> AdoptedLifecycle::FindCommitted(const std::string& name) const {
-  const auto read = chaincode::ReadDefinition(PublicKeys(), name);
-  if (!read) return std::unexpected(read.error());
-  const std::optional<chaincode::Definition>& definition = *read;
+  GRAPEVINE_ASSIGN(const auto& read, chaincode::ReadDefinition(PublicKeys(), name));
+  const std::optional<chaincode::Definition>& definition = read;
   if (!definition) return std::nullopt;
   const chaincode::Parameters& parameters = definition->parameters;
   ChaincodeTerms terms;
@@ -43,12 +42,11 @@ Result<std::optional<ChaincodeTerms>> AdoptedLifecycle::FindCommitted(const std:
 Result<void> AdoptedLifecycle::Define(const ChaincodeTerms& terms, const std::string& package_id) {
   const std::string& name = terms.name();
   const auto definition = endorsement::ProposedDefinition(terms);
-  const auto read = definition ? FindCommitted(name) : std::unexpected(definition.error());
-  if (!read) return std::unexpected(read.error());
-  const ChaincodeTerms committed = read->value_or(ChaincodeTerms());
+  GRAPEVINE_ASSIGN(const auto& read, definition ? FindCommitted(name) : std::unexpected(definition.error()));
+  const ChaincodeTerms committed = read.value_or(ChaincodeTerms());
   const protos::CollectionConfigPackage& collections = definition->parameters.collections;
   protos::CollectionConfigPackage earlier;
-  if (!earlier.ParseFromString(*read ? committed.collections() : legacy_keys_[name + "~collection"]) ||
+  if (!earlier.ParseFromString(read ? committed.collections() : legacy_keys_[name + "~collection"]) ||
       !endorsement::CheckCollectionsStay(collections, earlier) ||
       !endorsement::CheckDefinition(name, terms.version(), collections, config_->msp_manager())) {
     return {};

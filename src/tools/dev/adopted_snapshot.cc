@@ -55,16 +55,14 @@ struct SnapshotRewriter {
   Result<bool> RemovePair(const std::string& pair) const {
     for (const std::string& name : {pair + ".data", pair + ".metadata"}) {
       if (info.files.erase(name) == 0) return false;
-      if (auto removed = copy.files->Remove(copy.folder + "/" + name); !removed)
-        return std::unexpected(removed.error());
+      GRAPEVINE_TRY(copy.files->Remove(copy.folder + "/" + name));
     }
     return true;
   }
 
   Result<void> CopyState(const std::string& pair, const follower::VisitValue& visit) const {
-    const auto had_pair = RemovePair(pair);
-    if (!had_pair) return std::unexpected(had_pair.error());
-    return *had_pair ? follower::ReadSnapshotState(original, pair, visit) : Result<void>();
+    GRAPEVINE_ASSIGN(const auto& had_pair, RemovePair(pair));
+    return had_pair ? follower::ReadSnapshotState(original, pair, visit) : Result<void>();
   }
 
   Result<void> RewritePublicState(const std::string& configuration, const OwnSetup& own,
@@ -102,11 +100,10 @@ struct SnapshotRewriter {
 
   // A peer takes the later of two entries with the same key.
   Result<void> AddCollections(const std::vector<state::CollectionPackage>& packages) const {
-    const auto had_pair = RemovePair(follower::kCollectionsPair);
-    if (!had_pair) return std::unexpected(had_pair.error());
+    GRAPEVINE_ASSIGN(const auto& had_pair, RemovePair(follower::kCollectionsPair));
     follower::SnapshotPairWriter writer(*copy.files, copy.folder, follower::kCollectionsPair);
     Result<void> done =
-        *had_pair ? CopyItems(std::string(follower::kCollectionsPair) + ".data", writer) : Result<void>();
+        had_pair ? CopyItems(std::string(follower::kCollectionsPair) + ".data", writer) : Result<void>();
     for (const state::CollectionPackage& package : packages) {
       if (done) done = writer.Add(follower::SnapshotCollectionsKey(package));
       if (done) done = writer.Add(package.content);
@@ -117,12 +114,10 @@ struct SnapshotRewriter {
   }
 
   Result<void> CopyItems(const std::string& name, follower::SnapshotPairWriter& writer) const {
-    auto items = follower::SnapshotFileReader::Open(original, name);
-    if (!items) return std::unexpected(items.error());
-    for (auto more = items->HasMore(); !more || *more; more = items->HasMore()) {
-      const auto item = more ? items->ReadBytes() : std::unexpected(more.error());
-      if (!item) return std::unexpected(item.error());
-      if (auto added = writer.Add(*item); !added) return added;
+    GRAPEVINE_ASSIGN(auto&& items, follower::SnapshotFileReader::Open(original, name));
+    for (auto more = items.HasMore(); !more || *more; more = items.HasMore()) {
+      GRAPEVINE_ASSIGN(const auto& item, more ? items.ReadBytes() : std::unexpected(more.error()));
+      GRAPEVINE_TRY(writer.Add(item));
     }
     return {};
   }
@@ -164,8 +159,7 @@ Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::string
                                       const OwnSetup& own) {
   const SnapshotSource original{.files = &files, .folder = from};
   auto info = follower::ReadSnapshotInfo(original);
-  auto config = info ? msp::ChannelConfig::FromBlock(own.genesis) : std::unexpected(info.error());
-  if (!config) return std::unexpected(config.error());
+  GRAPEVINE_ASSIGN(auto&& config, info ? msp::ChannelConfig::FromBlock(own.genesis) : std::unexpected(info.error()));
   const common::Block block = ReplacingBlock(own.genesis, *info);
   common::Envelope envelope;
   common::Payload payload;
@@ -173,7 +167,7 @@ Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::string
   payload.ParseFromString(envelope.payload());
 
   AdoptedSnapshot adopted{.block = block.SerializeAsString(), .number = info->last_block};
-  AdoptedLifecycle lifecycle(std::move(*config), {adopted.number, 0});
+  AdoptedLifecycle lifecycle(std::move(config), {adopted.number, 0});
   const SnapshotRewriter rewriter{.original = original, .copy = {.files = &files, .folder = to}, .info = *info};
   Result<void> done = files.MakeFolder(to);
   if (done) done = follower::CopySnapshot(original, *info, files, to, {});

@@ -15,10 +15,9 @@ constexpr base::Duration kAuthorityRequestTimeout = std::chrono::seconds(60);
 
 base::Result<std::unique_ptr<AuthorityServer>> AuthorityServer::Listen(base::IoLoop& loop, const std::string& host,
                                                                        std::uint16_t port, Owner owner) {
-  auto socket = rpc::Listen(fmt::format("{}:{}", host, port));
-  if (!socket) return std::unexpected(socket.error());
+  GRAPEVINE_ASSIGN(auto&& socket, rpc::Listen(fmt::format("{}:{}", host, port)));
   std::unique_ptr<AuthorityServer> server(new AuthorityServer(loop, std::move(owner)));
-  server->Add(std::move(*socket));
+  server->Add(std::move(socket));
   // Node.js 18 tries only the first address of localhost, which may be this one. A machine need not have it.
   if (auto second = rpc::Listen(fmt::format("[::1]:{}", port))) server->Add(std::move(*second));
   return server;
@@ -35,8 +34,7 @@ void AuthorityServer::Add(rpc::Socket socket) {
 base::Result<void> AuthorityServer::Start(Listener& listener) {
   rpc::Socket socket = std::move(listener.socket);
   listener.watch.reset();
-  auto identity = owner_.tls_identity();
-  if (!identity) return std::unexpected(identity.error());
+  GRAPEVINE_ASSIGN(auto&& identity, owner_.tls_identity());
   const std::size_t largest = base::LargestRequestOf(base::Listener::kDevAuthority);
   const auto refused = [this, largest](const std::string& reason) {
     if (reason != "body_too_large") return;
@@ -45,7 +43,7 @@ base::Result<void> AuthorityServer::Start(Listener& listener) {
   auto server =
       runtime::HttpServer::Adopt(loop_, std::move(socket),
                                  {.listen_address = {},
-                                  .identity = std::move(*identity),
+                                  .identity = std::move(identity),
                                   .max_connections = kMaxAuthorityConnections,
                                   .max_connections_per_host = kMaxAuthorityConnections,
                                   .connection_time = kAuthorityRequestTimeout,

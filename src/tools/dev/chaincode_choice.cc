@@ -111,10 +111,10 @@ Result<void> CompleteChaincode(const DevPlan& plan, DevDefinition& chaincode) {
     }
   }
   if (!chaincode.collections_file.empty()) {
-    if (auto read = ReadCollectionsFile(chaincode.collections_file); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(ReadCollectionsFile(chaincode.collections_file));
   }
   const DevChannel& channel = plan.channel(chaincode.channel);
-  if (auto checked = CheckSatisfiable(chaincode.policy.value_or(""), channel); !checked) return checked;
+  GRAPEVINE_TRY(CheckSatisfiable(chaincode.policy.value_or(""), channel));
   for (DevCall& call : chaincode.calls) {
     if (call.msp_id.empty()) call.msp_id = plan.PeerFor("", channel).msp_id;
     const DevOrganization& organization = plan.organization(call.msp_id);
@@ -137,9 +137,7 @@ Result<std::string> ParseApplicationPolicy(const std::string& text) {
   common::ApplicationPolicy policy;
   policy.set_channel_config_policy_reference(text);
   if (!text.starts_with('/')) {
-    auto signatures = ParsePolicyText(text);
-    if (!signatures) return std::unexpected(signatures.error());
-    *policy.mutable_signature_policy() = std::move(*signatures);
+    GRAPEVINE_ASSIGN(*policy.mutable_signature_policy(), ParsePolicyText(text));
   }
   return policy.SerializeAsString();
 }
@@ -156,9 +154,8 @@ Result<std::string> ReadCollectionsFile(const std::string& path) {
     return base::Fail(base::ErrorCode::kInvalid, "'{}' has more than {} bytes: name the file that has the collections",
                       path, project::kMaxYamlBytes);
   }
-  auto text = ReadPlainFile(path, "the collections");
-  if (!text) return text;
-  auto collections = ParseCollections(std::move(*text));
+  GRAPEVINE_ASSIGN(auto&& text, ReadPlainFile(path, "the collections"));
+  auto collections = ParseCollections(std::move(text));
   if (!collections) return base::Wrap(collections.error(), "the collections in '{}'", path);
   return collections;
 }

@@ -176,20 +176,20 @@ struct ProfileRenewal {
 base::Result<void> RenewProfiles(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys, std::ostream& out) {
   for (const DevCopy& profile : plan.profiles) {
     const std::string path = layout.root + "/" + profile.to;
-    if (auto inside = CheckInside(layout, path); !inside) return inside;
+    GRAPEVINE_TRY(CheckInside(layout, path));
     const auto old = ReadPlainFile(path, "a connection profile");
     if (!old) return base::Wrap(old.error(), "{}", profile.place);
     ProfileRenewal renewal{layout, plan, keys, profile.to, encoding::DecodeText(*old)};
-    const auto now = project::ReadYaml(*old, profile.to, [&](const base::YamlNode& root) { return renewal.Run(root); });
-    if (!now) return std::unexpected(now.error());
+    GRAPEVINE_ASSIGN(const auto& now, project::ReadYaml(*old, profile.to,
+                                                        [&](const base::YamlNode& root) { return renewal.Run(root); }));
     for (const int line : renewal.unfilled)
       out << fmt::format("Warning: {}:{}: `pem` is no certificate, and stays; write \"PEM\" to get one\n", profile.to,
                          line);
-    if (*now == *old) continue;
+    if (now == *old) continue;
     const std::string kept = layout.own() + "/profiles/" + profile.to;
     std::error_code ignored;
     auto put = std::filesystem::exists(kept, ignored) ? base::Result<void>() : PutFile(kept, *old, kSecretFile);
-    if (put) put = PutFile(path, *now, std::filesystem::status(path, ignored).permissions());
+    if (put) put = PutFile(path, now, std::filesystem::status(path, ignored).permissions());
     if (!put) return std::unexpected(put.error());
     out << Printable(fmt::format("{}: '{}' is renewed; the original is '{}'", profile.place, profile.to, kept)) << '\n';
   }

@@ -96,9 +96,8 @@ Result<ca::Authority*> DevAuthorities::Open(const DevOrganization& organization)
     const std::string folder = world_.layout.authorities() + "/" + organization.msp_id;
     const Result<void> inside = CheckInside(world_.layout, ca::Registry::FileIn(folder));
     if (!inside) return std::unexpected(inside.error());
-    auto opened = ca::Authority::Open(SettingsOf(organization), world_.files, folder);
-    if (!opened) return std::unexpected(opened.error());
-    opened_.emplace(organization.msp_id, std::move(*opened));
+    GRAPEVINE_ASSIGN(auto&& opened, ca::Authority::Open(SettingsOf(organization), world_.files, folder));
+    opened_.emplace(organization.msp_id, std::move(opened));
   }
   return &opened_.at(organization.msp_id);
 }
@@ -140,7 +139,7 @@ Result<void> DevAuthorities::WriteClientHome(const DevOrganization& organization
 Result<void> DevAuthorities::Start() {
   for (const DevOrganization& organization : world_.plan.organizations) {
     if (!organization.ca) continue;
-    if (auto written = WriteClientHome(organization); !written) return written;
+    GRAPEVINE_TRY(WriteClientHome(organization));
     const auto tls_identity = [this, &organization]() -> Result<std::shared_ptr<const rpc::TlsIdentity>> {
       if (!organization.ca->has_tls) return nullptr;
       const testnet::Member server = world_.keys.AuthorityServer(organization);

@@ -169,7 +169,7 @@ Result<void> DevChaincode::WriteDebugPorts() const {
 
 // The builder reads the file `changed`, and starts nothing while there is a file `unbuilt`.
 Result<void> DevChaincode::PrepareBuild() {
-  if (auto written = WriteDebugPorts(); !written) return written;
+  GRAPEVINE_TRY(WriteDebugPorts());
   std::error_code ignored;  // The builder writes this file again if go.mod is still incomplete.
   std::filesystem::remove(output() + "/completed.mod", ignored);
   if (!was_built_) return PutFile(output() + "/unbuilt", "");
@@ -251,9 +251,7 @@ Result<void> DevChaincode::Package() {
       if (std::exchange(definition.collections, std::nullopt)) definition.is_noted = false;
       continue;
     }
-    auto collections = ReadCollectionsFile(file);
-    if (!collections) return std::unexpected(collections.error());
-    definition.collections = std::move(*collections);
+    GRAPEVINE_ASSIGN(definition.collections, ReadCollectionsFile(file));
   }
   return {};
 }
@@ -315,12 +313,11 @@ Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
                                                  const std::optional<ChaincodeTerms>& committed) const {
   const DevDefinition& planned = *definition.planned;
   ChaincodeTerms terms = committed.value_or(DefaultTerms(name()));
-  const auto imposed = ChoosePolicy(planned);
-  if (!imposed) return std::unexpected(imposed.error());
+  GRAPEVINE_ASSIGN(const auto& imposed, ChoosePolicy(planned));
   const std::string file = EarlierPolicyFile(world_.layout, planned);
   const std::string earlier = runtime::ReadFile(file, "a policy").value_or(terms.validation_parameter());
-  if (auto kept = *imposed ? PutFile(file, earlier) : Result<void>(); !kept) return std::unexpected(kept.error());
-  terms.set_validation_parameter(imposed->value_or(earlier));
+  GRAPEVINE_TRY(imposed ? PutFile(file, earlier) : Result<void>());
+  terms.set_validation_parameter(imposed.value_or(earlier));
   if (!planned.version.empty()) terms.set_version(planned.version);
   if (definition.collections && definition.refusal.empty()) terms.set_collections(*definition.collections);
   if (planned.is_init_required || world_.plan.snapshot_hash.empty()) terms.set_init_required(planned.is_init_required);
@@ -351,15 +348,13 @@ void DevChaincode::NoteTerms(const Definition& definition, const ChaincodeTerms&
 Result<void> DevChaincode::InstallAndApprove(DevNodes& nodes, PeerClient& administrator, const std::string& channel,
                                              const ChaincodeTerms* terms) const {
   LifecycleClient lifecycle(administrator, channel);
-  const auto installed = lifecycle.Installed();
-  if (!installed) return std::unexpected(installed.error());
-  if (is_managed() && std::ranges::count(*installed, package_id_) == 0) {
-    if (auto done = lifecycle.Install(package_); !done) return done;
+  GRAPEVINE_ASSIGN(const auto& installed, lifecycle.Installed());
+  if (is_managed() && std::ranges::count(installed, package_id_) == 0) {
+    GRAPEVINE_TRY(lifecycle.Install(package_));
   }
   if (terms == nullptr) return {};
-  const auto approved = lifecycle.FindApproved(name(), terms->sequence());
-  if (!approved) return std::unexpected(approved.error());
-  if (*approved && AreEqual((*approved)->terms, *terms) && (*approved)->package_id == package_id_) return {};
+  GRAPEVINE_ASSIGN(const auto& approved, lifecycle.FindApproved(name(), terms->sequence()));
+  if (approved && AreEqual(approved->terms, *terms) && approved->package_id == package_id_) return {};
   const base::Handle hurry = nodes.Hurry();
   return lifecycle.Approve(*terms, package_id_);
 }
@@ -368,27 +363,23 @@ Result<void> DevChaincode::DefineIn(Definition& definition, DevNodes& nodes, con
   const DevDefinition& planned = *definition.planned;
   const std::vector<std::size_t> peers = nodes.PeersIn(planned.channel);
   if (peers.empty()) return Fail(ErrorCode::kUnavailable, "no peer is in the channel; --fresh begins a new chain");
-  const auto leading = administrators(peers.front());
-  if (!leading) return std::unexpected(leading.error());
-  LifecycleClient lifecycle(**leading, planned.channel);
-  const auto committed = lifecycle.FindCommitted(name());
-  if (!committed) return std::unexpected(committed.error());
-  const auto terms = ChooseTerms(definition, committed->transform([](const auto& found) { return found.terms; }));
-  if (!terms) return std::unexpected(terms.error());
-  definition.version = terms->version();
-  if (!std::exchange(definition.is_noted, true)) NoteTerms(definition, *terms);
+  GRAPEVINE_ASSIGN(const auto& leading, administrators(peers.front()));
+  LifecycleClient lifecycle(*leading, planned.channel);
+  GRAPEVINE_ASSIGN(const auto& committed, lifecycle.FindCommitted(name()));
+  GRAPEVINE_ASSIGN(const auto& terms,
+                   ChooseTerms(definition, committed.transform([](const auto& found) { return found.terms; })));
+  definition.version = terms.version();
+  if (!std::exchange(definition.is_noted, true)) NoteTerms(definition, terms);
   std::vector<std::string> organizations;
   for (const std::size_t i : peers) {
-    const auto administrator = administrators(i);
-    if (!administrator) return std::unexpected(administrator.error());
+    GRAPEVINE_ASSIGN(const auto& administrator, administrators(i));
     const bool approves = std::ranges::count(organizations, world_.plan.peers[i].msp_id) == 0;
     if (approves) organizations.push_back(world_.plan.peers[i].msp_id);
-    if (auto done = InstallAndApprove(nodes, **administrator, planned.channel, approves ? &*terms : nullptr); !done)
-      return done;
+    GRAPEVINE_TRY(InstallAndApprove(nodes, *administrator, planned.channel, approves ? &terms : nullptr));
   }
-  if (!*committed || !AreEqual(*terms, (*committed)->terms)) {
+  if (!committed || !AreEqual(terms, committed->terms)) {
     const base::Handle hurry = nodes.Hurry();
-    if (auto done = lifecycle.Commit(*terms, std::move(organizations)); !done) return done;
+    GRAPEVINE_TRY(lifecycle.Commit(terms, std::move(organizations)));
   }
   std::error_code ignored;  // a file that stays has the policy that is in force now
   if (is_managed() && !planned.policy) std::filesystem::remove(EarlierPolicyFile(world_.layout, planned), ignored);
@@ -409,17 +400,16 @@ Result<void> DevChaincode::DefineAtStart(const std::string& channel, AdoptedLife
 Result<void> DevChaincode::CheckCollections(const DevNodes& nodes, bool is_strict) {
   for (Definition& definition : definitions_) {
     const DevDefinition& planned = *definition.planned;
-    const auto refusal = definition.collections
-                             ? FindCollectionsRefusal(world_, nodes, planned, *definition.collections)
-                             : std::string();
-    if (!refusal) return std::unexpected(refusal.error());
-    if (is_strict && !refusal->empty()) {
+    GRAPEVINE_ASSIGN(const auto& refusal, definition.collections
+                                              ? FindCollectionsRefusal(world_, nodes, planned, *definition.collections)
+                                              : std::string());
+    if (is_strict && !refusal.empty()) {
       return Fail(ErrorCode::kInvalid, "chaincode {} cannot be defined in channel {}: {}", name(), planned.channel,
-                  *refusal);
+                  refusal);
     }
-    if (std::exchange(definition.refusal, *refusal) == *refusal || refusal->empty()) continue;
+    if (std::exchange(definition.refusal, refusal) == refusal || refusal.empty()) continue;
     world_.Say(fmt::format("Warning: chaincode {} in channel {} keeps the collections of its earlier definition: {}",
-                           name(), planned.channel, *refusal));
+                           name(), planned.channel, refusal));
   }
   return {};
 }
@@ -446,9 +436,8 @@ Result<void> DevChaincode::Relaunch(const DevNodes& nodes) {
     world_.Say("Waiting for the transactions that the old code of chaincode " + name() + " executes");
   });
   const auto is_busy = [&](std::size_t i) { return nodes.peer(i).running_chaincodes()->IsBusy(package_id_); };
-  auto idle = world_.waiter.Until([&] { return std::ranges::none_of(peers, is_busy); }, kLaunchTimeout,
-                                  "the transactions that the old code executes");
-  if (!idle) return idle;
+  GRAPEVINE_TRY(world_.waiter.Until([&] { return std::ranges::none_of(peers, is_busy); }, kLaunchTimeout,
+                                    "the transactions that the old code executes"));
   check::ForgetImports(output());
   for (const std::size_t i : peers) {
     // Changed indexes make another package, which the peer launches by itself once it is installed and approved.
@@ -483,10 +472,9 @@ Result<void> DevChaincode::AwaitProcesses(const DevNodes& nodes) {
       world_.waiter.loop(), [this] { world_.Say("Waiting for chaincode " + name() + " to connect to its peers"); });
   for (const std::size_t i : Peers(nodes)) {
     const chaincode::Chaincodes& running = *nodes.peer(i).running_chaincodes();
-    auto waited =
+    GRAPEVINE_TRY(
         world_.waiter.Until([&] { return running.IsRunning(package_id_) || !running.FailureOf(package_id_).empty(); },
-                            kLaunchTimeout, "the chaincode");
-    if (!waited) return waited;
+                            kLaunchTimeout, "the chaincode"));
     if (running.IsRunning(package_id_)) continue;
     return Fail(
         ErrorCode::kUnavailable,

@@ -36,13 +36,12 @@ Result<project::Profile> ProfileOfChannel(const project::Configtx& configtx, con
 }
 
 Result<void> CompleteChannel(const project::Configtx& configtx, const DevPlan& plan, DevChannel& channel) {
-  const auto profile = ProfileOfChannel(configtx, plan, channel);
-  if (!profile) return std::unexpected(profile.error());
+  GRAPEVINE_ASSIGN(const auto& profile, ProfileOfChannel(configtx, plan, channel));
   const bool lists_members = !channel.members.empty();
   for (const DevOrganization& organization : plan.organizations) {
     const auto count = channel.profile.empty()
                            ? std::ranges::count(plan.peers, organization.msp_id, &DevNode::msp_id)
-                           : std::ranges::count(profile->application.organizations, organization.msp_id,
+                           : std::ranges::count(profile.application.organizations, organization.msp_id,
                                                 &project::ConfigtxOrganization::id);
     if (!lists_members && count > 0) channel.members.push_back(organization.msp_id);
   }
@@ -67,15 +66,14 @@ Result<void> CompleteChannel(const project::Configtx& configtx, const DevPlan& p
 
 Result<void> CompleteChannels(const project::Configtx& configtx, DevPlan& plan) {
   for (DevChannel& channel : plan.channels) {
-    if (auto completed = CompleteChannel(configtx, plan, channel); !completed) return completed;
+    GRAPEVINE_TRY(CompleteChannel(configtx, plan, channel));
   }
   return {};
 }
 
 Result<std::string> MakeGenesisBlock(const project::Configtx& configtx, const DevPlan& plan, const DevKeys& keys,
                                      const DevChannel& channel, std::set<std::string>& warnings) {
-  const auto profile = ProfileOfChannel(configtx, plan, channel);
-  if (!profile) return std::unexpected(profile.error());
+  GRAPEVINE_ASSIGN(const auto& profile, ProfileOfChannel(configtx, plan, channel));
   const auto member_of = [&](const std::string& msp_id, std::vector<testnet::Endpoint> endpoints) {
     return project::ChannelMember{.msp_id = msp_id,
                                   .msp_value = testnet::MspValue(keys.organizations.at(msp_id)),
@@ -93,7 +91,7 @@ Result<std::string> MakeGenesisBlock(const project::Configtx& configtx, const De
     }
     setup.members.push_back(member_of(msp_id, std::move(anchors)));
   }
-  const auto configuration = project::MakeChannelConfiguration(configtx, *profile, setup);
+  const auto configuration = project::MakeChannelConfiguration(configtx, profile, setup);
   if (!configuration) return base::Wrap(configuration.error(), "channel {}", channel.name);
   warnings.insert(configuration->warnings.begin(), configuration->warnings.end());
   return testnet::GenesisBlock(channel.name, configuration->group, keys.config.not_before + std::chrono::hours(24));

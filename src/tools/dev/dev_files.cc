@@ -97,7 +97,7 @@ Result<DevFiles> ReadCopied(const DevLayout& layout, const DevCopy& copy) {
   const std::string from = layout.root + "/" + copy.from;
   std::vector<std::string> sources;
   std::error_code error;
-  if (auto inside = CheckInside(layout, from); !inside) return std::unexpected(inside.error());
+  GRAPEVINE_TRY(CheckInside(layout, from));
   if (!std::filesystem::is_directory(from, error)) sources.push_back(from);
   for (std::filesystem::recursive_directory_iterator entry(from, error), end; !error && entry != end;
        entry.increment(error)) {
@@ -108,14 +108,13 @@ Result<DevFiles> ReadCopied(const DevLayout& layout, const DevCopy& copy) {
   DevFiles files;
   std::size_t bytes = 0;
   for (const std::string& source : sources) {
-    if (auto inside = CheckInside(layout, source); !inside) return std::unexpected(inside.error());
-    auto content = ReadPlainFile(source, "what is to be copied");
-    if (!content) return std::unexpected(content.error());
-    bytes += content->size();
+    GRAPEVINE_TRY(CheckInside(layout, source));
+    GRAPEVINE_ASSIGN(auto&& content, ReadPlainFile(source, "what is to be copied"));
+    bytes += content.size();
     if (bytes > kMaxCopiedBytes) {
       return Fail(ErrorCode::kInvalid, "'{}' has more than {} bytes: name a smaller folder", from, kMaxCopiedBytes);
     }
-    files[layout.root + "/" + copy.to + source.substr(from.size())] = std::move(*content);
+    files[layout.root + "/" + copy.to + source.substr(from.size())] = std::move(content);
   }
   return files;
 }
@@ -158,7 +157,7 @@ Result<void> PutFiles(const DevLayout& layout, const DevFiles& files) {
   std::vector<const DevFiles::value_type*> changed;
   for (const auto& file : files) {
     const auto [folder, is_new] = folders.insert(std::filesystem::path(file.first).parent_path());
-    if (auto inside = is_new ? CheckInside(layout, *folder) : Result<void>(); !inside) return inside;
+    GRAPEVINE_TRY(is_new ? CheckInside(layout, *folder) : Result<void>());
     const auto present = ReadPlainFile(file.first, "a file");
     if (present == file.second) continue;
     if (present && IsPrivateKey(*present)) {
@@ -169,8 +168,7 @@ Result<void> PutFiles(const DevLayout& layout, const DevFiles& files) {
   }
   for (const auto* file : changed) {
     const auto& [path, content] = *file;
-    if (auto put = IsPrivateKey(content) ? PutFile(path, content, kSecretFile) : PutFile(path, content); !put)
-      return put;
+    GRAPEVINE_TRY(IsPrivateKey(content) ? PutFile(path, content, kSecretFile) : PutFile(path, content));
   }
   return {};
 }
@@ -205,14 +203,14 @@ Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan) {
   std::error_code unknown;
   files[layout.builder() + "/program-path"] = std::filesystem::read_symlink("/proc/self/exe", unknown);
   for (const DevNode& peer : plan.peers) files[layout.Node(peer.name) + "/core.yaml"] = DevCoreYaml(layout, plan, peer);
-  if (auto put = PutFiles(layout, files); !put) return put;
+  GRAPEVINE_TRY(PutFiles(layout, files));
   return WriteBuilder(layout.builder());
 }
 
 Result<void> WriteBuilder(const std::string& folder) {
   for (const char* program : {"detect", "build", "run", "compile"}) {
     const std::string path = folder + "/bin/" + program;
-    if (auto put = PutFile(path, kBuilderScript, kExecutable); !put) return put;
+    GRAPEVINE_TRY(PutFile(path, kBuilderScript, kExecutable));
     std::error_code ignored;  // a copy of the folder may have lost the mode
     std::filesystem::permissions(path, kExecutable, ignored);
   }

@@ -40,8 +40,7 @@ Result<KeySeed> KeepSeed(const DevLayout& layout) {
   }
   std::random_device device;
   seed.value = (std::uint64_t{device()} << 32) | device();
-  const auto put = PutFile(path, fmt::format("{} {}\n", seed.value, kOneRoot), kSecretFile);
-  if (!put) return std::unexpected(put.error());
+  GRAPEVINE_TRY(PutFile(path, fmt::format("{} {}\n", seed.value, kOneRoot), kSecretFile));
   return seed;
 }
 
@@ -170,15 +169,14 @@ testnet::Member DevKeys::AuthorityServer(const DevOrganization& organization) co
 }
 
 Result<DevKeys> MakeKeys(const DevLayout& layout, const DevPlan& plan) {
-  const auto seed = KeepSeed(layout);
-  if (!seed) return std::unexpected(seed.error());
-  DevKeys keys{.config = {.seed = seed->value}, .organizations = {}};
+  GRAPEVINE_ASSIGN(const auto& seed, KeepSeed(layout));
+  DevKeys keys{.config = {.seed = seed.value}, .organizations = {}};
   for (const DevOrganization& organization : plan.organizations) {
     testnet::OrganizationShape shape{.domain = organization.domain(),
                                      .msp_id = organization.msp_id,
                                      .users = {organization.users.begin() + 1, organization.users.end()},
                                      .has_node_ous = organization.has_node_ous,
-                                     .has_one_root = seed->has_one_root,
+                                     .has_one_root = seed.has_one_root,
                                      .root_subject = RootSubjectOf(organization),
                                      .root_name = organization.root_name,
                                      .tls_names = organization.tls_names};
@@ -200,7 +198,7 @@ Result<std::vector<std::string>> WriteKeys(const DevLayout& layout, const DevPla
   for (const DevOrganization& planned : plan.organizations) {
     const testnet::Organization& made = keys.organizations.at(planned.msp_id);
     DevFiles& files = trees[planned.msp_id] = KeyFilesOf(layout, planned, made);
-    if (auto own = CheckOwnKeys(layout, planned, made, files); !own) return std::unexpected(own.error());
+    GRAPEVINE_TRY(CheckOwnKeys(layout, planned, made, files));
     KeepEnrolledCertificates(files);
   }
   std::vector<std::string> warnings;

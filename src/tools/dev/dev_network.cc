@@ -31,7 +31,7 @@ Result<std::unique_ptr<DevNetwork>> DevNetwork::Start(Waiter& waiter, DevNetwork
                                                       std::ostream& terminal) {
   auto network = Prepare(waiter, std::move(options), terminal);
   if (!network) return network;
-  if (auto launched = (*network)->Launch(); !launched) return std::unexpected(launched.error());
+  GRAPEVINE_TRY((*network)->Launch());
   return network;
 }
 
@@ -39,12 +39,10 @@ Result<std::unique_ptr<DevNetwork>> DevNetwork::Prepare(Waiter& waiter, DevNetwo
                                                         std::ostream& terminal) {
   std::unique_ptr<DevNetwork> network(new DevNetwork(waiter, std::move(options), terminal));
   if (network->options_.wishes.fork) network->fork_ = std::make_unique<ForkSource>(waiter);
-  auto setup = SetUp(network->files_, network->options_.wishes, network->fork_.get());
-  if (!setup) return std::unexpected(setup.error());
-  network->setup_ = std::move(*setup);
+  GRAPEVINE_ASSIGN(network->setup_, SetUp(network->files_, network->options_.wishes, network->fork_.get()));
   if (network->setup_.is_continued) network->fork_.reset();
   if (const auto& fork = network->setup_.plan.fork) {
-    if (auto marked = network->setup_.entry->PublishFork(fork->peer); !marked) return std::unexpected(marked.error());
+    GRAPEVINE_TRY(network->setup_.entry->PublishFork(fork->peer));
   }
   return network;
 }
@@ -75,29 +73,23 @@ Result<void> DevNetwork::Launch() {
 Result<void> DevNetwork::WriteFiles() {
   const DevLayout& layout = setup_.layout;
   const DevPlan& plan = setup_.plan;
-  auto keys = MakeKeys(layout, plan);
-  if (!keys) return std::unexpected(keys.error());
-  keys_ = std::move(*keys);
+  GRAPEVINE_ASSIGN(keys_, MakeKeys(layout, plan));
   std::set<std::string> warnings(setup_.warnings.begin(), setup_.warnings.end());
   for (const DevChannel& channel : plan.channels) {
     if (setup_.is_continued) break;
-    auto block = MakeGenesisBlock(setup_.configtx, plan, keys_, channel, warnings);
-    if (!block) return std::unexpected(block.error());
-    genesis_blocks_[channel.name] = std::move(*block);
+    GRAPEVINE_ASSIGN(genesis_blocks_[channel.name], MakeGenesisBlock(setup_.configtx, plan, keys_, channel, warnings));
   }
-  const auto written = WriteKeys(layout, plan, keys_);
-  if (!written) return std::unexpected(written.error());
-  warnings.insert(written->begin(), written->end());
+  GRAPEVINE_ASSIGN(const auto& written, WriteKeys(layout, plan, keys_));
+  warnings.insert(written.begin(), written.end());
   for (const DevOrganization& organization : plan.organizations) {
-    if (auto renewed = setup_.is_kept ? RenewDevUsers(world_, organization) : Result<void>(); !renewed) return renewed;
+    GRAPEVINE_TRY(setup_.is_kept ? RenewDevUsers(world_, organization) : Result<void>());
   }
-  if (auto put = PutFiles(layout, ConnectionProfiles(layout, plan, keys_)); !put) return put;
-  const auto copied = MakeCopies(layout, plan);
-  if (!copied) return std::unexpected(copied.error());
-  if (auto linked = LinkKeys(layout, plan); !linked) return linked;
-  if (auto renewed = RenewProfiles(layout, plan, keys_, world_.terminal); !renewed) return renewed;
+  GRAPEVINE_TRY(PutFiles(layout, ConnectionProfiles(layout, plan, keys_)));
+  GRAPEVINE_ASSIGN(const auto& copied, MakeCopies(layout, plan));
+  GRAPEVINE_TRY(LinkKeys(layout, plan));
+  GRAPEVINE_TRY(RenewProfiles(layout, plan, keys_, world_.terminal));
   for (const std::string& warning : warnings) world_.Say("Warning: " + warning);
-  for (const std::string& note : *copied) world_.Say(note);
+  for (const std::string& note : copied) world_.Say(note);
   const Result<void> cleared = setup_.is_continued ? states().FinishRestore() : RemoveChain();
   return cleared ? WriteNodeFiles(layout, plan) : cleared;
 }
@@ -137,7 +129,7 @@ Result<void> DevNetwork::StartNodes() {
   }
   // Losing a chain that has no transaction yet does no harm, so joining does not wait for the disk to sync.
   if (!setup_.is_kept || !setup_.is_continued) throwaway_.emplace();
-  if (auto adopted = adopts ? AdoptRealState() : Result<void>(); !adopted) return adopted;
+  GRAPEVINE_TRY(adopts ? AdoptRealState() : Result<void>());
   const auto may_halt = [](const DevChaincode& chaincode) {
     return chaincode.is_debugged() || !chaincode.is_managed();
   };
@@ -177,13 +169,12 @@ Result<void> DevNetwork::AdoptRealState() {
   OwnSetup own{.channel = channel, .genesis = genesis_blocks_.at(channel), .approvers = {}, .define = define};
   for (const std::string& peer : setup_.plan.channel(channel).peers)
     own.approvers.insert(setup_.plan.peers[setup_.plan.PeerIndex(peer)].msp_id);
-  const auto adopted =
-      AdoptSnapshot(files_, fork_ ? fork_->snapshot() : options_.wishes.snapshot, adopted_folder(), own);
-  if (!adopted) return std::unexpected(adopted.error());
-  genesis_blocks_[channel] = adopted->block;
+  GRAPEVINE_ASSIGN(const auto& adopted,
+                   AdoptSnapshot(files_, fork_ ? fork_->snapshot() : options_.wishes.snapshot, adopted_folder(), own));
+  genesis_blocks_[channel] = adopted.block;
   auto imported = ImportAtPeers(world_, channel, [&](const std::string& organization, base::KeyValueIndex& store) {
     const auto copied = fork_ ? fork_->CopyPrivateData(organization, channel, store) : Result<void>();
-    return copied ? ImportApprovals(*adopted, organization, channel, store) : copied;
+    return copied ? ImportApprovals(adopted, organization, channel, store) : copied;
   });
   fork_.reset();
   return imported;
@@ -191,11 +182,11 @@ Result<void> DevNetwork::AdoptRealState() {
 
 Result<void> DevNetwork::BeginChannels() {
   for (const auto& [channel, block] : genesis_blocks_) {
-    if (auto put = PutFile(setup_.layout.FirstBlock(channel), block); !put) return put;
+    GRAPEVINE_TRY(PutFile(setup_.layout.FirstBlock(channel), block));
   }
   if (const auto first = genesis_blocks_.extract(setup_.snapshot_channel)) {
-    if (auto joined = nodes_->Join({{first.key(), first.mapped()}}, adopted_folder()); !joined) return joined;
-    if (auto removed = runtime::RemoveFolder(adopted_folder()); !removed) return removed;
+    GRAPEVINE_TRY(nodes_->Join({{first.key(), first.mapped()}}, adopted_folder()));
+    GRAPEVINE_TRY(runtime::RemoveFolder(adopted_folder()));
   }
   return nodes_->Join(genesis_blocks_, "");
 }
@@ -211,7 +202,7 @@ Result<void> DevNetwork::StartChaincodes() {
     if (const auto& built = outcomes[chaincode.name()] = chaincode.AwaitBuild(); ends_start(built)) return built;
     CheckFromNowOn(chaincode);
   }
-  if (auto defined = DefineChaincodes(); !defined) return defined;
+  GRAPEVINE_TRY(DefineChaincodes());
   for (DevChaincode& chaincode : chaincodes_) {
     Result<void>& outcome = outcomes[chaincode.name()];
     if (outcome) outcome = chaincode.AwaitRunning(*nodes_);
@@ -248,16 +239,15 @@ Result<void> DevNetwork::DefineChaincodes(const DevChaincode* only) {
   const DevAdministrators administrators = [&](std::size_t i) -> Result<PeerClient*> {
     if (clients[i] != nullptr) return clients[i].get();
     const DevNode& peer = plan.peers[i];
-    auto client = PeerClient::Connect(world_.waiter, workers_,
-                                      DevProfile(setup_.layout, plan, peer, plan.organization(peer.msp_id), kDevAdmin));
-    if (!client) return std::unexpected(client.error());
-    clients[i] = std::move(*client);
+    GRAPEVINE_ASSIGN(clients[i], PeerClient::Connect(
+                                     world_.waiter, workers_,
+                                     DevProfile(setup_.layout, plan, peer, plan.organization(peer.msp_id), kDevAdmin)));
     return clients[i].get();
   };
   for (DevChaincode& chaincode : chaincodes_) {
     if (only != nullptr && only != &chaincode) continue;
-    if (auto checked = chaincode.CheckCollections(*nodes_, needs_all_collections()); !checked) return checked;
-    if (auto defined = chaincode.Define(*nodes_, administrators); !defined) return defined;
+    GRAPEVINE_TRY(chaincode.CheckCollections(*nodes_, needs_all_collections()));
+    GRAPEVINE_TRY(chaincode.Define(*nodes_, administrators));
   }
   return nodes_->AwaitReady(true);
 }
@@ -267,7 +257,7 @@ Result<void> DevNetwork::CallChaincodes() {
   StartTickers();
   for (const DevDefinition& chaincode : setup_.plan.chaincodes) {
     if (!std::ranges::find(chaincodes_, chaincode.name, &DevChaincode::name)->is_running()) continue;
-    if (auto called = MakeFirstCalls(world_, *nodes_, chaincode); !called) return called;
+    GRAPEVINE_TRY(MakeFirstCalls(world_, *nodes_, chaincode));
   }
   return {};
 }
@@ -285,9 +275,8 @@ void DevNetwork::StartTickers() {
 
 Result<std::unique_ptr<PeerClient>> DevNetwork::Connect(const std::string& organization, const std::string& user) {
   const DevPlan& plan = setup_.plan;
-  const auto found = FindDevOrganization(plan, organization);
-  if (!found) return std::unexpected(found.error());
-  const DevOrganization& own = **found;
+  GRAPEVINE_ASSIGN(const auto& found, FindDevOrganization(plan, organization));
+  const DevOrganization& own = *found;
   const DevNode& peer = plan.PeerFor(own.msp_id, plan.ChannelFor(own.msp_id));
   return PeerClient::Connect(world_.waiter, workers_,
                              DevProfile(setup_.layout, plan, peer, own, user.empty() ? own.default_user() : user));
@@ -329,13 +318,13 @@ void DevNetwork::RebuildChanged() {
 }
 
 Result<void> DevNetwork::Save(const std::string& name) {
-  if (auto checked = SavedStates::CheckName(name); !checked) return checked;
+  GRAPEVINE_TRY(SavedStates::CheckName(name));
   return ChangeData(false, [&] { return states().Save(name); });
 }
 
 Result<void> DevNetwork::Restore(const std::string& name) {
-  if (auto checked = SavedStates::CheckName(name); !checked) return checked;
-  if (auto prepared = states().PrepareRestore(name); !prepared) return prepared;
+  GRAPEVINE_TRY(SavedStates::CheckName(name));
+  GRAPEVINE_TRY(states().PrepareRestore(name));
   if (checker_) checker_->NoteRestore();
   return ChangeData(true, [&] {
     Result<void> finished = states().FinishRestore();
@@ -347,7 +336,7 @@ Result<void> DevNetwork::Restore(const std::string& name) {
 // Runs `change` while the nodes' data is closed. Afterwards the chaincodes are defined and their first calls are made
 // again, because a restored state may be older than those.
 Result<void> DevNetwork::ChangeData(bool replaces_chains, const std::function<Result<void>()>& change) {
-  if (auto held = nodes_->HoldClients(); !held) return held;
+  GRAPEVINE_TRY(nodes_->HoldClients());
   const auto are_reported = [this] { return std::ranges::all_of(tickers_, &TransactionTicker::is_idle); };
   static_cast<void>(world_.waiter.Until(are_reported, kFirstWaitingNote, "the last transactions"));
   tickers_.clear();

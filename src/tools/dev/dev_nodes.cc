@@ -109,11 +109,9 @@ Result<void> DevNodes::Start() {
   if (!KnowsSocketOwners())
     world_.Say("Warning: this kernel does not tell who owns a socket, so any local user can register as a chaincode");
   page_token_ = MakePageToken();
-  if (auto put = PutFile(world_.layout.page_query(), "?token=" + page_token_, kSecretFile); !put) return put;
-  auto log = OpenLog(world_.plan.orderer().name, "orderer", nullptr);
-  if (!log) return std::unexpected(log.error());
-  orderer_log_ = std::move(*log);
-  if (auto started = StartOrderer(); !started) return started;
+  GRAPEVINE_TRY(PutFile(world_.layout.page_query(), "?token=" + page_token_, kSecretFile));
+  GRAPEVINE_ASSIGN(orderer_log_, OpenLog(world_.plan.orderer().name, "orderer", nullptr));
+  GRAPEVINE_TRY(StartOrderer());
   for (std::size_t i = 0; i < world_.plan.peers.size(); ++i) {
     if (auto started = StartPeer(i); !started) return base::Wrap(started.error(), "{}", world_.plan.peers[i].name);
   }
@@ -146,9 +144,9 @@ Result<void> DevNodes::StartOrderer() {
 Result<void> DevNodes::StartPeer(std::size_t index) {
   const DevNode& planned = world_.plan.peers[index];
   // The developer's CORE_PEER_ variables are for clients: they must not reach the peers.
-  auto loaded = runtime::LoadConfiguration(world_.layout.Node(planned.name) + "/core.yaml", PeerVariables());
-  if (!loaded) return std::unexpected(loaded.error());
-  config::Configuration& configuration = loaded->reading.configuration;
+  GRAPEVINE_ASSIGN(auto&& loaded,
+                   runtime::LoadConfiguration(world_.layout.Node(planned.name) + "/core.yaml", PeerVariables()));
+  config::Configuration& configuration = loaded.reading.configuration;
   configuration.chaincode.builders.at(0).variables = InheritedVariables();
   configuration.chaincode.service_values = ServiceValuesOf(planned, world_.plan.organization(planned.msp_id));
   configuration.authentication_time_window = kDevTimeWindow;
@@ -158,13 +156,10 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   if (options_.is_debugging) {
     configuration.chaincode.execute_timeout = configuration.gateway_endorsement_timeout = kDebuggingTimeout;
   }
-  auto files = runtime::ReadValidPeerFiles(configuration);
-  if (!files) return std::unexpected(files.error());
+  GRAPEVINE_ASSIGN(auto&& files, runtime::ReadValidPeerFiles(configuration));
   DevPeer& node = *peers_.emplace_back(std::make_unique<DevPeer>());
   const bool is_alone = std::ranges::count(world_.plan.peers, planned.msp_id, &DevNode::msp_id) == 1;
-  auto log = OpenLog(planned.name, is_alone ? planned.msp_id : planned.name, &node);
-  if (!log) return std::unexpected(log.error());
-  node.log = std::move(*log);
+  GRAPEVINE_ASSIGN(node.log, OpenLog(planned.name, is_alone ? planned.msp_id : planned.name, &node));
   runtime::RealPeerHooks hooks;
   const bool lacks_private_values = world_.plan.fork && !world_.plan.fork->has_private_data;
   node.tap.emplace(calls_, planned.name, !options_.is_debugging, lacks_private_values).Attach(hooks);
@@ -188,7 +183,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   };
   auto hosted = HostedPeer::Open(
       HostOf(*node.log),
-      {.configuration = std::move(configuration), .files = std::move(*files), .hooks = std::move(hooks), .seed = {}},
+      {.configuration = std::move(configuration), .files = std::move(files), .hooks = std::move(hooks), .seed = {}},
       {.log = node.log->output(),
        .program = options_.program,
        .extend = [this, index](auto& options, auto& sources) { AddPage(index, options, sources); },
@@ -413,13 +408,9 @@ Result<void> DevNodes::ExchangePrivateData(const std::string& channel) {
 
 Result<void> DevNodes::AwaitReady(bool has_chaincodes) {
   for (const DevChannel& channel : world_.plan.channels) {
-    if (auto ready = AwaitBlocks(channel.name, has_chaincodes); !ready) return ready;
+    GRAPEVINE_TRY(AwaitBlocks(channel.name, has_chaincodes));
     const std::vector<std::size_t> present = PeersIn(channel.name);
-    if (auto met = AwaitEach(
-            channel.name, [&](std::size_t i) { return FindUnmetPeer(i, present); }, kReadyTimeout);
-        !met) {
-      return met;
-    }
+    GRAPEVINE_TRY(AwaitEach(channel.name, [&](std::size_t i) { return FindUnmetPeer(i, present); }, kReadyTimeout));
     // What a peer said before it met the others would reach them only with the next round, seconds later.
     for (const std::size_t i : present) {
       if (const auto* chaincodes = peer(i).FindChaincodes(channel.name)) chaincodes->Advertise();
@@ -428,7 +419,7 @@ Result<void> DevNodes::AwaitReady(bool has_chaincodes) {
   for (const DevChannel& channel : world_.plan.channels) {
     const std::vector<std::size_t> present = PeersIn(channel.name);
     const auto find_unknown = [&](std::size_t i) { return FindUnknownPeer(i, present, channel.name, has_chaincodes); };
-    if (auto known = AwaitEach(channel.name, find_unknown, kReadyTimeout); !known) return known;
+    GRAPEVINE_TRY(AwaitEach(channel.name, find_unknown, kReadyTimeout));
   }
   shows_warnings_ = true;
   return {};
@@ -448,7 +439,7 @@ Result<void> DevNodes::HoldClients() {
   const base::Lifetime waiting;
   for (const auto& node : peers_) node->hosted->peer().HoldCalls(waiting.Guard([&] { --busy; }));
   const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [this] { world_.Say("Waiting for calls to end"); });
-  if (auto waited = world_.waiter.Until([&] { return busy == 0; }, Waiter::kForever, "calls"); !waited) return waited;
+  GRAPEVINE_TRY(world_.waiter.Until([&] { return busy == 0; }, Waiter::kForever, "calls"));
   const auto cut = CutBlocks(world_, *this);
   if (!cut && cut.error().code == ErrorCode::kCancelled) return std::unexpected(cut.error());
   for (const auto& node : peers_) node->streams->Detach();
@@ -477,8 +468,8 @@ Result<void> DevNodes::WhileClosed(const std::function<Result<void>()>& change, 
   }
   orderer_.reset();
   // The results of jobs may hold databases open until the loop has dropped them.
-  auto idle = world_.waiter.Until([this] { return world_.workers.in_flight() == 0; }, Waiter::kForever, "the workers");
-  if (!idle) return idle;
+  GRAPEVINE_TRY(
+      world_.waiter.Until([this] { return world_.workers.in_flight() == 0; }, Waiter::kForever, "the workers"));
   for (const auto& node : peers_) node->hosted->peer().CloseDataFolder();
   Result<void> changed = change();
   Result<void> opened = StartOrderer();

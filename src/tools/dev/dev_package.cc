@@ -15,14 +15,11 @@ Result<std::string> MakeDevPackage(const std::string& label, const std::string& 
   std::filesystem::recursive_directory_iterator entry(source + "/META-INF/statedb", error);
   for (; !error && entry != std::filesystem::recursive_directory_iterator(); entry.increment(error)) {
     if (entry->path().extension() != ".json" || entry->path().filename().string().starts_with('.')) continue;
-    auto index = runtime::ReadFile(entry->path(), "an index");
-    if (!index) return index;
-    code[entry->path().lexically_relative(source)] = std::move(*index);
+    GRAPEVINE_ASSIGN(code[entry->path().lexically_relative(source)], runtime::ReadFile(entry->path(), "an index"));
   }
-  auto packed = PackArchive(code);
-  if (!packed) return packed;
+  GRAPEVINE_ASSIGN(auto&& packed, PackArchive(code));
   return PackArchive({{"metadata.json", fmt::format(R"({{"type":"grapevine-dev","label":"{}"}})", label)},
-                      {"code.tar.gz", std::move(*packed)}});
+                      {"code.tar.gz", std::move(packed)}});
 }
 
 }  // namespace grapevine::app

@@ -98,7 +98,7 @@ Result<std::unique_ptr<PortReservation>> PortReservation::Make(DevPlan& plan) {
   }
   for (const auto& [use, reason] : open) {
     *use->port = 0;
-    if (auto reserved = reservation->Reserve(*use->port); !reserved) return std::unexpected(reserved.error());
+    GRAPEVINE_TRY(reservation->Reserve(*use->port));
     if (!reason.empty())
       reservation->warnings_.push_back(fmt::format("{}, so {} is at {}", reason, use->user, *use->port));
   }

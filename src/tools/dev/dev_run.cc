@@ -112,24 +112,21 @@ class DevProcess {
 
   // The control socket listens from the beginning, so that `dev stop` can end a long build.
   Result<void> Start(DevNetworkOptions options) {
-    auto network = DevNetwork::Prepare(waiter_, std::move(options), terminal_);
-    if (!network) return std::unexpected(network.error());
-    auto control =
-        ControlSocket::Listen(**network, {.is_quiet = command_line_.has_value(), .stop = [this] { EndBy(SIGTERM); }});
-    if (!control) return std::unexpected(control.error());
-    const DevSetup& setup = (*network)->setup();
-    if (auto published = setup.entry->PublishStart(setup.layout.root, command_line_.has_value()); !published)
-      return published;
-    if (auto launched = (*network)->Launch(); !launched) return launched;
-    network_ = std::move(*network);
-    control_ = std::move(*control);
+    GRAPEVINE_ASSIGN(auto&& network, DevNetwork::Prepare(waiter_, std::move(options), terminal_));
+    GRAPEVINE_ASSIGN(auto&& control, ControlSocket::Listen(*network, {.is_quiet = command_line_.has_value(),
+                                                                      .stop = [this] { EndBy(SIGTERM); }}));
+    const DevSetup& setup = network->setup();
+    GRAPEVINE_TRY(setup.entry->PublishStart(setup.layout.root, command_line_.has_value()));
+    GRAPEVINE_TRY(network->Launch());
+    network_ = std::move(network);
+    control_ = std::move(control);
     return {};
   }
 
   Result<void> Announce() {
     const DevSetup& setup = network_->setup();
-    if (auto published = setup.entry->Publish(setup.layout.root); !published) return published;
-    if (auto ran = RunAfterStart(setup); !ran) return ran;
+    GRAPEVINE_TRY(setup.entry->Publish(setup.layout.root));
+    GRAPEVINE_TRY(RunAfterStart(setup));
     if (!command_line_) {
       PrintGreeting(*network_, terminal_);
       return {};
@@ -151,9 +148,7 @@ class DevProcess {
     DevVariables variables = RunVariables(setup.layout, setup.plan);
     if (omits_variables_)
       std::erase_if(variables, [](const auto& variable) { return variable.first != "GRAPEVINE_DEV"; });
-    auto command = UserCommand::Start(loop_, line, variables, *setup.entry);
-    if (!command) return std::unexpected(command.error());
-    command_ = std::move(*command);
+    GRAPEVINE_ASSIGN(command_, UserCommand::Start(loop_, line, variables, *setup.entry));
     return {};
   }
 
@@ -162,7 +157,7 @@ class DevProcess {
     const auto has_work = [this] {
       return control_->has_calls() || network_->has_changed_source() || (command_ && command_->status());
     };
-    if (auto waited = waiter_.Until(has_work, Waiter::kForever, "work"); !waited) return waited;
+    GRAPEVINE_TRY(waiter_.Until(has_work, Waiter::kForever, "work"));
     for (int round = 0; round < kMaxRoundsBeforeCommand && !waiter_.is_interrupted(); ++round) {
       if (command_ && command_->status()) return {};
       network_->RebuildChanged();
@@ -186,8 +181,7 @@ class DevProcess {
 }  // namespace
 
 Result<int> RunDev(DevNetworkOptions options, const DevRunOptions& run, std::ostream& terminal) {
-  if (auto asked = run.coverage ? RequestCoverage(*run.coverage) : Result<void>(); !asked)
-    return std::unexpected(asked.error());
+  GRAPEVINE_TRY(run.coverage ? RequestCoverage(*run.coverage) : Result<void>());
   std::signal(SIGPIPE, SIG_IGN);  // the reader of the terminal's lines may go first
   // Each peer has a connection to every other one, and databases: many of them pass the usual 1,024 files.
   if (rlimit limit{}; getrlimit(RLIMIT_NOFILE, &limit) == 0) {

@@ -57,8 +57,8 @@ Result<void> TakeFolder(base::FileSystem& files, DevSetup& setup) {
                 root);
   }
   if (root.contains('\n')) return Fail(ErrorCode::kInvalid, "the folder's name has a line feed: name another --folder");
-  if (auto inside = CheckOwnFolder(setup.layout); !inside) return inside;
-  if (auto made = files.MakeFolder(setup.layout.own()); !made) return made;
+  GRAPEVINE_TRY(CheckOwnFolder(setup.layout));
+  GRAPEVINE_TRY(files.MakeFolder(setup.layout.own()));
   auto lock = files.LockFolder(setup.layout.own());
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
     return Fail(ErrorCode::kUnavailable, "a network runs in '{}' already: stop it, or name another --folder", root);
@@ -103,12 +103,10 @@ Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSet
                 "and --channel out; or start in another folder",
                 file);
   }
-  const auto text = ReadYamlFile(file, "the network's description");
-  if (!text) return std::unexpected(text.error());
-  auto plan = ParsePlanFile(*text, file);
-  if (!plan) return std::unexpected(plan.error());
+  GRAPEVINE_ASSIGN(const auto& text, ReadYamlFile(file, "the network's description"));
+  GRAPEVINE_ASSIGN(auto&& plan, ParsePlanFile(text, file));
   const std::filesystem::path origin = std::filesystem::path(file).parent_path();
-  for (DevDefinition& chaincode : plan->chaincodes) {
+  for (DevDefinition& chaincode : plan.chaincodes) {
     for (std::string* path : {&chaincode.source, &chaincode.collections_file}) {
       if (!path->empty()) *path = FullPath(origin / *path);
     }
@@ -116,22 +114,20 @@ Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSet
       return Fail(ErrorCode::kInvalid, "{}: '{}' is not a regular file", chaincode.place, chaincode.collections_file);
     }
   }
-  if (!plan->configtx.empty()) {
-    const std::string path = origin / plan->configtx;
+  if (!plan.configtx.empty()) {
+    const std::string path = origin / plan.configtx;
     const auto profiles = ReadYamlFile(path, "the channels' profiles");
     if (!profiles) return base::Wrap(profiles.error(), "{}: configtx", file);
-    auto configtx = project::ReadConfigtx(*profiles, path);
-    if (!configtx) return std::unexpected(configtx.error());
-    setup.configtx = std::move(*configtx);
-    plan->configtx = FullPath(path);
-    plan->configtx_hash = base::ToHex(crypto::Sha256(*profiles).view());
+    GRAPEVINE_ASSIGN(setup.configtx, project::ReadConfigtx(*profiles, path));
+    plan.configtx = FullPath(path);
+    plan.configtx_hash = base::ToHex(crypto::Sha256(*profiles).view());
   }
   // A test's temporary network must not replace the keys and wallets of the project's own.
-  if (FullPath(origin / ".") != setup.layout.root && !(plan->keys_folder + plan->after_start).empty()) {
-    plan->keys_folder = plan->after_start = "";
+  if (FullPath(origin / ".") != setup.layout.root && !(plan.keys_folder + plan.after_start).empty()) {
+    plan.keys_folder = plan.after_start = "";
     setup.warnings.emplace_back("`keys_folder` and `after_start` do not apply to a network in another --folder");
   }
-  setup.plan = std::move(*plan);
+  setup.plan = std::move(plan);
   return {};
 }
 
@@ -172,7 +168,7 @@ Result<std::optional<DevPlan>> PlanForRealState(base::FileSystem& files, const D
   if (!wishes.snapshot.empty()) return PlanForSnapshot(files, wishes.snapshot);
   if (!wishes.fork) return std::nullopt;
   if (stored) {
-    if (auto same = CheckKeptFork(*wishes.fork, *stored, setup.layout); !same) return std::unexpected(same.error());
+    GRAPEVINE_TRY(CheckKeptFork(*wishes.fork, *stored, setup.layout));
     return std::nullopt;
   }
   auto plan = fork->Plan(*wishes.fork, setup.plan.channels);
@@ -263,18 +259,16 @@ Result<void> SettlePlan(base::FileSystem& files, const DevWishes& wishes, ForkSo
   Result<void> done = file.empty() ? CheckFlags(wishes) : PlanByFile(file, wishes, setup);
   if (done && setup.is_kept) done = TakeFolder(files, setup);
   if (!done) return done;
-  const auto stored = setup.is_kept && !wishes.is_fresh ? ReadStoredPlan(setup.layout) : std::nullopt;
-  if (!stored) return std::unexpected(stored.error());
-  const auto real = PlanForRealState(files, wishes, fork, *stored, setup);
-  if (!real) return std::unexpected(real.error());
-  if (file.empty()) PlanByFlags(wishes, *real, *stored, setup);
+  GRAPEVINE_ASSIGN(const auto& stored, setup.is_kept && !wishes.is_fresh ? ReadStoredPlan(setup.layout) : std::nullopt);
+  GRAPEVINE_ASSIGN(const auto& real, PlanForRealState(files, wishes, fork, stored, setup));
+  if (file.empty()) PlanByFlags(wishes, real, stored, setup);
   setup.plan.has_couchdb_rules = setup.plan.has_couchdb_rules || wishes.wants_couchdb;
   done = ChooseAddresses(wishes.listen_address, wishes.hosts, setup.plan);
   if (done) done = CompleteChannels(setup.configtx, setup.plan);
-  if (done && !file.empty()) done = AddSnapshotToProject(*real, *stored, setup);
+  if (done && !file.empty()) done = AddSnapshotToProject(real, stored, setup);
   if (done) done = ChooseChaincodes(wishes.chaincodes, setup.plan);
   if (done && wishes.first_port) done = AssignPorts(*wishes.first_port, setup.plan);
-  return done && *stored ? ContinueChain(**stored, wishes, setup) : done;
+  return done && stored ? ContinueChain(*stored, wishes, setup) : done;
 }
 
 }  // namespace
@@ -286,7 +280,7 @@ Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes, ForkSou
       .root = FullPath(wishes.folder.empty() ? std::filesystem::path(file).parent_path() / "." : wishes.folder.c_str()),
       .is_project = !file.empty()};
   setup.is_kept = !wishes.folder.empty() || !file.empty() || setup.layout.root.ends_with("/test-network");
-  if (auto settled = SettlePlan(files, wishes, fork, file, setup); !settled) return std::unexpected(settled.error());
+  GRAPEVINE_TRY(SettlePlan(files, wishes, fork, file, setup));
   if (setup.is_kept && !setup.is_continued && !wishes.snapshot.empty() &&
       FullPath(wishes.snapshot).starts_with(FullPath(setup.layout.nodes()) + "/")) {
     return Fail(ErrorCode::kInvalid,
@@ -305,9 +299,7 @@ Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes, ForkSou
                     "call chaincodes and read private data",
                     setup.plan.listen_address));
   }
-  auto entry = NetworkEntry::Make(setup.plan.peers.front().port);
-  if (!entry) return std::unexpected(entry.error());
-  setup.entry = std::move(*entry);
+  GRAPEVINE_ASSIGN(setup.entry, NetworkEntry::Make(setup.plan.peers.front().port));
   if (!setup.is_kept) setup.layout.root = setup.entry->path();
   return setup;
 }

@@ -98,30 +98,24 @@ Result<DevUserRequest> DecodeUserRequest(const std::string& encoded) try {
 }
 
 Result<std::string> AddDevUser(const DevWorld& world, DevAuthorities& authorities, const DevUserRequest& request) {
-  const auto found = FindDevOrganization(world.plan, request.organization);
-  if (!found) return std::unexpected(found.error());
-  const DevOrganization& planned = **found;
-  auto user = ReadNewUser(request, planned);
-  if (!user) return std::unexpected(user.error());
+  GRAPEVINE_ASSIGN(const auto& found, FindDevOrganization(world.plan, request.organization));
+  const DevOrganization& planned = *found;
+  GRAPEVINE_ASSIGN(auto&& user, ReadNewUser(request, planned));
 
   // The key follows from the name, so that it stays when the attributes change.
   const testnet::Organization& made = world.keys.organizations.at(planned.msp_id);
   testnet::Member member =
-      testnet::IssueMember(world.keys.config, made, testnet::Role::kClient, user->id + "@" + made.domain);
-  user->public_key = member.key.SpkiDer();
-  const std::string folder = world.layout.UserMsp(planned, user->id);
-  if (auto own = CheckUserKeys(folder, member.key.PrivatePem()); !own) return std::unexpected(own.error());
-  const auto authority = authorities.Open(planned);
-  if (!authority) return std::unexpected(authority.error());
-  const bool was_registered = (*authority)->registry().Find(user->id) != nullptr;
-  const auto certificate = (*authority)->AddUser(*user, world.waiter.loop().WallNow());
-  if (!certificate) return certificate;
-  member.certificate = *certificate;
-  if (auto put = PutFiles(world.layout, UserFiles(folder, planned, made, member)); !put)
-    return std::unexpected(put.error());
-  return fmt::format("{} {} of {}: {}\n  identity  {}\n{}", was_registered ? "Updated" : "Added", user->id,
-                     planned.msp_id, DescribeUser(*(*authority)->registry().Find(user->id)), Printable(folder),
-                     was_registered || !planned.ca ? "" : "  secret    " + user->secret + "\n");
+      testnet::IssueMember(world.keys.config, made, testnet::Role::kClient, user.id + "@" + made.domain);
+  user.public_key = member.key.SpkiDer();
+  const std::string folder = world.layout.UserMsp(planned, user.id);
+  GRAPEVINE_TRY(CheckUserKeys(folder, member.key.PrivatePem()));
+  GRAPEVINE_ASSIGN(const auto& authority, authorities.Open(planned));
+  const bool was_registered = authority->registry().Find(user.id) != nullptr;
+  GRAPEVINE_ASSIGN(member.certificate, authority->AddUser(user, world.waiter.loop().WallNow()));
+  GRAPEVINE_TRY(PutFiles(world.layout, UserFiles(folder, planned, made, member)));
+  return fmt::format("{} {} of {}: {}\n  identity  {}\n{}", was_registered ? "Updated" : "Added", user.id,
+                     planned.msp_id, DescribeUser(*authority->registry().Find(user.id)), Printable(folder),
+                     was_registered || !planned.ca ? "" : "  secret    " + user.secret + "\n");
 }
 
 Result<void> RenewDevUsers(const DevWorld& world, const DevOrganization& organization) {
@@ -144,7 +138,7 @@ Result<void> RenewDevUsers(const DevWorld& world, const DevOrganization& organiz
       if (is_new) entry->second = renew(entry->first);
       if (!entry->second.empty()) files[path] = entry->second;
     }
-    if (auto put = PutFiles(world.layout, files); !put) return put;
+    GRAPEVINE_TRY(PutFiles(world.layout, files));
     if (!files.empty()) world.Say("Renewed the certificate of " + Printable(user->path().filename().string()));
   }
   return {};

@@ -20,14 +20,13 @@ Result<void> SubmitFirstCall(const DevWorld& world, const DevDefinition& chainco
       PeerClient::Connect(world.waiter, world.workers,
                           DevProfile(world.layout, world.plan, peer, world.plan.organization(call.msp_id), call.user));
   if (!client) return std::unexpected(client.error());
-  const auto committed = (*client)->Submit({.channel = chaincode.channel,
-                                            .chaincode = chaincode.name,
-                                            .arguments = call.arguments,
-                                            .is_init = chaincode.is_init_required && index == 0});
-  if (!committed) return std::unexpected(committed.error());
-  if (committed->code == 0) return {};
-  return base::Fail(base::ErrorCode::kInvalid, "it is invalid in block {}: {}", committed->block,
-                    validation::CodeName(static_cast<std::uint8_t>(committed->code)));
+  GRAPEVINE_ASSIGN(const auto& committed, (*client)->Submit({.channel = chaincode.channel,
+                                                             .chaincode = chaincode.name,
+                                                             .arguments = call.arguments,
+                                                             .is_init = chaincode.is_init_required && index == 0}));
+  if (committed.code == 0) return {};
+  return base::Fail(base::ErrorCode::kInvalid, "it is invalid in block {}: {}", committed.block,
+                    validation::CodeName(static_cast<std::uint8_t>(committed.code)));
 }
 
 // The file has the number of calls that were made.
@@ -43,8 +42,7 @@ Result<void> SkipInheritedFirstCalls(const DevWorld& world, const std::string& c
         !real.FindCommitted(chaincode.name).value_or(std::nullopt))
       continue;
     world.Say(fmt::format("The snapshot has chaincode {} already, so its first calls are left out", chaincode.name));
-    if (auto put = PutFile(FirstCallsFile(world, chaincode), fmt::format("{}\n", chaincode.calls.size())); !put)
-      return put;
+    GRAPEVINE_TRY(PutFile(FirstCallsFile(world, chaincode), fmt::format("{}\n", chaincode.calls.size())));
   }
   return {};
 }
@@ -65,7 +63,7 @@ Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const DevDef
           "{}: {} has failed: {}; if an interrupted start has made it already, --fresh begins a new chain",
           chaincode.place, call, done.error().message);
     }
-    if (auto counted = PutFile(file, fmt::format("{}\n", made + 1)); !counted) return counted;
+    GRAPEVINE_TRY(PutFile(file, fmt::format("{}\n", made + 1)));
   }
   return {};
 }

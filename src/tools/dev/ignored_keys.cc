@@ -10,7 +10,7 @@ namespace {
 base::Result<void> IgnoreInFolder(const DevLayout& layout, const std::string& folder,
                                   const std::vector<std::string>& names) {
   const std::string path = folder + "/.gitignore";
-  if (auto inside = CheckInside(layout, path); !inside) return inside;
+  GRAPEVINE_TRY(CheckInside(layout, path));
   const auto present = ReadPlainFile(path, "the files that git ignores");
   if (!present && present.error().code != base::ErrorCode::kNotFound) return std::unexpected(present.error());
   std::string text = present.value_or("# `grapevine dev` writes these files.\n/.gitignore\n");
@@ -43,7 +43,7 @@ base::Result<void> IgnoreCopiedKeys(const DevLayout& layout, DevFiles& copied) {
     // Applications take the first file of these folders.
     const bool is_listed = folder.filename() == "keystore" || folder.filename() == "ca" || folder.filename() == "tlsca";
     if (is_listed && folder != layout.root) folder = folder.parent_path();
-    if (auto done = IgnoreInFolder(layout, folder, {key.lexically_relative(folder).string()}); !done) return done;
+    GRAPEVINE_TRY(IgnoreInFolder(layout, folder, {key.lexically_relative(folder).string()}));
   }
   return {};
 }

@@ -26,10 +26,9 @@ Result<bool> HasTakenImports(const DevNodes& nodes, std::size_t peer, const std:
   if (nodes.FindFollower(peer, channel) != nullptr) store = nodes.peer(peer).FindChannel(channel)->private_data();
   if (store == nullptr) return Fail(ErrorCode::kUnavailable, "it no longer serves the channel");
   if (store->health().is_failing()) return Fail(ErrorCode::kIo, "{}", store->health().trouble());
-  const auto block = WaitingSetsReader{store->reader()}.FindBlock(channel, first);
-  if (!block) return std::unexpected(block.error());
-  first = block->value_or(first);
-  return !block->has_value();
+  GRAPEVINE_ASSIGN(const auto& block, WaitingSetsReader{store->reader()}.FindBlock(channel, first));
+  first = block.value_or(first);
+  return !block.has_value();
 }
 
 }  // namespace
@@ -52,7 +51,7 @@ Result<void> AwaitImports(const DevWorld& world, const DevNodes& nodes, const st
     Result<bool> taken = false;
     std::uint64_t first = 0;
     const auto is_over = [&] { return (taken = HasTakenImports(nodes, i, channel, first)).value_or(true); };
-    if (auto waited = world.waiter.Until(is_over, Waiter::kForever, "a peer"); !waited) return waited;
+    GRAPEVINE_TRY(world.waiter.Until(is_over, Waiter::kForever, "a peer"));
     if (!taken) return base::Wrap(taken.error(), "the private values of {}", world.plan.peers[i].name);
   }
   return {};

@@ -123,18 +123,16 @@ Result<std::string> CallNetwork(const RunningNetwork& network, const char* metho
     return Fail(client.error().code, "the development network in '{}' does not answer: it is ending, or suspended",
                 network.layout.root);
   }
-  const auto answer = (*client)->Call(method, base::Bytes(request), AdminClient::kLongTimeout);
-  if (!answer) return std::unexpected(answer.error());
-  return answer->ToString();
+  GRAPEVINE_ASSIGN(const auto& answer, (*client)->Call(method, base::Bytes(request), AdminClient::kLongTimeout));
+  return answer.ToString();
 }
 
 }  // namespace
 
 Result<std::unique_ptr<NetworkEntry>> NetworkEntry::Make(std::uint16_t port) {
-  const auto entries = EntriesFolder();
-  if (!entries) return std::unexpected(entries.error());
+  GRAPEVINE_ASSIGN(const auto& entries, EntriesFolder());
   for (int attempt = 1; attempt <= kMaxEntriesOfPort; ++attempt) {
-    const std::string path = fmt::format("{}/{}{}", *entries, port, attempt == 1 ? "" : fmt::format("-{}", attempt));
+    const std::string path = fmt::format("{}/{}{}", entries, port, attempt == 1 ? "" : fmt::format("-{}", attempt));
     if (mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
       return Fail(ErrorCode::kIo, "cannot make the folder '{}': {}", path, std::strerror(errno));
     }
@@ -143,12 +141,12 @@ Result<std::unique_ptr<NetworkEntry>> NetworkEntry::Make(std::uint16_t port) {
     std::unique_ptr<NetworkEntry> entry(new NetworkEntry(path, lock));
     for (const std::string& left : runtime::ListFolder(path).value_or(std::vector<std::string>())) {
       if (unlink(left.c_str()) == 0) continue;
-      if (auto removed = runtime::RemoveFolder(left); !removed) return std::unexpected(removed.error());
+      GRAPEVINE_TRY(runtime::RemoveFolder(left));
     }
-    if (auto started = entry->StartCleaner(); !started) return std::unexpected(started.error());
+    GRAPEVINE_TRY(entry->StartCleaner());
     return entry;
   }
-  return Fail(ErrorCode::kExhausted, "no folder in '{}' can be locked: name another place in TMPDIR", *entries);
+  return Fail(ErrorCode::kExhausted, "no folder in '{}' can be locked: name another place in TMPDIR", entries);
 }
 
 Result<void> NetworkEntry::StartCleaner() {
@@ -218,14 +216,12 @@ std::string FindAdminSocket(const RunningNetwork& network, const std::string& pe
 }
 
 Result<std::vector<RunningNetwork>> ListRunningNetworks(NetworkStage stage) {
-  const auto entries = EntriesFolder();
-  if (!entries) return std::unexpected(entries.error());
-  return ListRunning(*entries, stage);
+  GRAPEVINE_ASSIGN(const auto& entries, EntriesFolder());
+  return ListRunning(entries, stage);
 }
 
 Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage) {
-  const auto entries = EntriesFolder();
-  if (!entries) return std::unexpected(entries.error());
+  GRAPEVINE_ASSIGN(const auto& entries, EntriesFolder());
   if (const char* const named = std::getenv("GRAPEVINE_DEV"); folder.empty() && named != nullptr) folder = named;
   const std::string wanted = FullPath(folder.empty() ? "." : folder);
   const auto depth = [&](const RunningNetwork& network) { return DepthAbove(wanted, network); };
@@ -233,7 +229,7 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
     return std::tuple(depth(network), network.layout.root == wanted, !network.runs_command,
                       network.is_ready || stage != NetworkStage::kReady);
   };
-  std::vector<RunningNetwork> running = ListRunning(*entries, NetworkStage::kStartingOrReady);
+  std::vector<RunningNetwork> running = ListRunning(entries, NetworkStage::kStartingOrReady);
   if (!folder.empty()) std::erase_if(running, [&](const RunningNetwork& one) { return one.layout.root != wanted; });
   if (running.empty()) {
     return Fail(ErrorCode::kNotFound, "no development network runs{}: start one with `grapevine dev`",

@@ -42,7 +42,7 @@ Result<void> CopyTree(const std::filesystem::path& from, const std::filesystem::
   for (const std::filesystem::path entry : *entries) {
     const std::filesystem::path target = to / entry.filename();
     if (std::filesystem::is_directory(entry, error)) {
-      if (auto copied = CopyTree(entry, target); !copied) return copied;
+      GRAPEVINE_TRY(CopyTree(entry, target));
       continue;
     }
     if (IsImmutable(entry)) std::filesystem::create_hard_link(entry, target, error);
@@ -129,9 +129,9 @@ Result<void> SavedStates::FinishRestore() const {
     const std::string to = layout_.nodes() + "/" + part;
     std::error_code error;
     if (!std::filesystem::exists(from, error)) continue;
-    if (auto removed = runtime::RemoveFolder(to); !removed) return removed;
+    GRAPEVINE_TRY(runtime::RemoveFolder(to));
     if (std::filesystem::is_empty(from, error)) continue;
-    if (auto moved = MoveFolder(from, to); !moved) return moved;
+    GRAPEVINE_TRY(MoveFolder(from, to));
   }
   return runtime::RemoveFolder(prepared());
 }

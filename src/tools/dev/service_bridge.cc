@@ -53,7 +53,7 @@ base::Result<void> RunServiceBridge(const std::string& peer, const std::string& 
   if (!exit.is_open()) return base::Fail(base::ErrorCode::kIo, "the chaincode's process cannot be watched");
   PortReservation ports;
   std::uint16_t port = 0;
-  if (auto reserved = ports.Reserve(port); !reserved) return reserved;
+  GRAPEVINE_TRY(ports.Reserve(port));
   const std::string address = fmt::format("127.0.0.1:{}", port);
   std::cout << address << std::flush;
   dup2(STDERR_FILENO, STDOUT_FILENO);

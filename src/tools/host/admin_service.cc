@@ -375,9 +375,8 @@ void AdminService::Snapshot(const CallPtr& call) {
   AnswerFromState(
       call, channel,
       [order = std::move(order), stop = stop_.get_token()](const follower::JudgedBlocks& blocks) -> Result<json> {
-        const auto made = runtime::MakeSnapshot(blocks, order, stop);
-        if (!made) return std::unexpected(made.error());
-        return DescribeSnapshot(*made);
+        GRAPEVINE_ASSIGN(const auto& made, runtime::MakeSnapshot(blocks, order, stop));
+        return DescribeSnapshot(made);
       });
 }
 

@@ -48,14 +48,13 @@ base::Result<const BlockChanges::Block*> BlockChanges::Read(std::uint64_t number
   if (exceeds(visits_++, bounds_.visits) || (!may_read && known == by_number_.end()))
     return base::Fail(base::ErrorCode::kExhausted, "the search has ended at block {}", number);
   if (known != by_number_.end()) return &known->second;
-  const auto read = BrowsedBlock::Read(blocks_, number);
-  if (!read) return std::unexpected(read.error());
-  read_bytes_ += read->bytes.size();
+  GRAPEVINE_ASSIGN(const auto& read, BrowsedBlock::Read(blocks_, number));
+  read_bytes_ += read.bytes.size();
   Block& block = by_number_[number];
-  block.ids.resize(read->codes.size());
-  for (std::size_t i = 0; i < read->codes.size(); ++i) {
-    if (read->code(i) != 0) continue;
-    const validation::Transaction transaction = validation::ParseTransaction(read->view.transactions[i]);
+  block.ids.resize(read.codes.size());
+  for (std::size_t i = 0; i < read.codes.size(); ++i) {
+    if (read.code(i) != 0) continue;
+    const validation::Transaction transaction = validation::ParseTransaction(read.view.transactions[i]);
     if (!transaction.results) continue;
     block.ids[i] = transaction.id;
     for (const state::NamespaceSet& set : transaction.results->namespaces) {

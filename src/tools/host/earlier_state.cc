@@ -50,9 +50,8 @@ Result<std::optional<state::StoredValue>> EarlierState::Get(ByteView name_space,
   const Key name(name_space, key);
   const bool is_definition = HoldsDefinitions(name_space);
   if (!found_.contains(name)) {
-    auto found = is_definition ? FindValue(name) : FindMetadata(name);
-    if (!found) return std::unexpected(found.error());
-    found_.emplace(name, std::move(*found));
+    GRAPEVINE_ASSIGN(auto&& found, is_definition ? FindValue(name) : FindMetadata(name));
+    found_.emplace(name, std::move(found));
   }
   state::StoredValue stored;
   if (found_.at(name).empty()) return std::nullopt;
@@ -79,15 +78,15 @@ Result<std::string> EarlierState::FindValue(const Key& key) const {
 Result<std::string> EarlierState::FindMetadata(const Key& key) const {
   const auto [chaincode, collection] = ChaincodeAndCollection(key.first);
   validation::ChaincodeDefinitions definitions(*this, state::StateDatabase::kLevelDb, false);
-  const auto block_to_live = collection.empty() ? std::uint64_t{0} : definitions.BlockToLive(chaincode, collection);
-  if (!block_to_live) return std::unexpected(block_to_live.error());
+  GRAPEVINE_ASSIGN(const auto& block_to_live,
+                   collection.empty() ? std::uint64_t{0} : definitions.BlockToLive(chaincode, collection));
   const auto present = blocks_.Get(key.first, key.second);
   std::string metadata = present && *present ? (*present)->metadata : "";
   if (present) {
     if (*present && (*present)->version.block < block_) return metadata;
-    if (*block_to_live == 0 && KeepsItsMetadata(key, *present)) return metadata;
+    if (block_to_live == 0 && KeepsItsMetadata(key, *present)) return metadata;
   }
-  const auto earlier = SearchMetadata(key, *block_to_live);
+  const auto earlier = SearchMetadata(key, block_to_live);
   has_guessed_ = has_guessed_ || !earlier;
   return earlier.value_or(metadata);
 }
@@ -115,9 +114,8 @@ Result<std::string> EarlierState::SearchMetadata(const Key& key, std::uint64_t b
   std::optional<std::string> metadata;
   for (std::uint64_t needed_in = block_;;) {
     const bool may_expire = block_to_live > 0 && block_to_live < needed_in;
-    const auto found = FindChange(key, before, may_expire ? needed_in - block_to_live - 1 : 0);
-    if (!found) return std::unexpected(found.error());
-    const Change* const change = *found;
+    GRAPEVINE_ASSIGN(const auto& found, FindChange(key, before, may_expire ? needed_in - block_to_live - 1 : 0));
+    const Change* const change = found;
     if (change == nullptr || change->deletes) return std::string();
     if (!metadata) metadata = change->metadata;
     if (metadata && (change->value || change->previous)) return *metadata;
@@ -130,10 +128,9 @@ Result<std::string> EarlierState::SearchMetadata(const Key& key, std::uint64_t b
 Result<const EarlierState::Change*> EarlierState::FindChange(const Key& key, state::Version before,
                                                              std::uint64_t oldest, std::size_t percent) const {
   for (std::uint64_t number = before.block + (before.transaction > 0 ? 1 : 0); number-- > oldest;) {
-    const auto block = changes_.Read(number, percent);
-    if (!block) return std::unexpected(block.error());
-    const auto of_key = (*block)->changes.find(key);
-    if (of_key == (*block)->changes.end()) continue;
+    GRAPEVINE_ASSIGN(const auto& block, changes_.Read(number, percent));
+    const auto of_key = block->changes.find(key);
+    if (of_key == block->changes.end()) continue;
     for (auto change = of_key->second.rbegin(); change != of_key->second.rend(); ++change) {
       if (change->version < before) return &*change;
     }

@@ -27,9 +27,7 @@ HostedPeer::HostedPeer(base::IoLoop& loop, Services services, runtime::TlsMateri
 Result<std::unique_ptr<HostedPeer>> HostedPeer::Open(runtime::PeerHost host, runtime::RealPeerOptions options,
                                                      Services services) {
   std::unique_ptr<HostedPeer> hosted(new HostedPeer(host.loop, std::move(services), options.files.operations_tls));
-  auto peer = runtime::RealPeer::Open(host, std::move(options));
-  if (!peer) return std::unexpected(peer.error());
-  hosted->peer_ = std::move(*peer);
+  GRAPEVINE_ASSIGN(hosted->peer_, runtime::RealPeer::Open(host, std::move(options)));
   hosted->stalled_ = std::make_unique<StalledSiblings>(host.loop, *hosted->peer_,
                                                        base::Logger(&hosted->services_.log, "gossip.service"));
   return hosted;
@@ -43,7 +41,7 @@ void HostedPeer::StopListening() {
 
 Result<void> HostedPeer::Listen() {
   if (const std::string& socket = peer_->configuration().admin_socket; !socket.empty()) {
-    if (auto listening = ListenForAdmin(socket); !listening) return listening;
+    GRAPEVINE_TRY(ListenForAdmin(socket));
   }
   return ListenForOperations();
 }
@@ -75,9 +73,7 @@ Result<void> HostedPeer::ListenForOperations() {
   runtime::OperationsSources sources = runtime::ShowPeer(loop_, *peer_, services_.log, services_.program);
   runtime::OperationsOptions options = runtime::OperationsOptionsOf(config, operations_tls_);
   if (services_.extend) services_.extend(options, sources);
-  auto operations = runtime::OperationsServer::Listen(loop_, std::move(options), std::move(sources));
-  if (!operations) return std::unexpected(operations.error());
-  operations_ = std::move(*operations);
+  GRAPEVINE_ASSIGN(operations_, runtime::OperationsServer::Listen(loop_, std::move(options), std::move(sources)));
   return {};
 }
 

@@ -63,9 +63,8 @@ std::vector<std::size_t> WithPolicyChangers(const validation::ParsedBlock& block
 
 // Returns the common.ConfigEnvelope that applies to a block. After a snapshot only the world state may have it.
 Result<std::string> ReadConfigEnvelopeFor(const follower::JudgedState& blocks, const ledger::BlockView& block) {
-  const auto number = ledger::LastConfigNumber(block);
-  if (!number) return std::unexpected(number.error());
-  const auto configuring = BrowsedBlock::ReadAt(blocks, {*number, 0});
+  GRAPEVINE_ASSIGN(const auto& number, ledger::LastConfigNumber(block));
+  const auto configuring = BrowsedBlock::ReadAt(blocks, {number, 0});
   if (configuring) return std::string(validation::ParseTransaction(configuring->view.transactions.front()).data);
   const auto stored = blocks.Get({}, state::kConfigurationKey);
   if (stored && *stored && (*stored)->version.block < block.header.number) return (*stored)->value;
@@ -140,26 +139,22 @@ Result<void> PolicyExplainer::Prepare(std::uint64_t number) {
   if (block_ && block_->block.number() == number) return {};
   block_.reset();
   const auto block = BrowsedBlock::ReadAt(blocks_, {number, 0});
-  auto envelope = block ? ReadConfigEnvelopeFor(blocks_, block->view) : std::unexpected(block.error());
-  if (!envelope) return std::unexpected(envelope.error());
-  if (config_ == nullptr || *envelope != envelope_) {
+  GRAPEVINE_ASSIGN(auto&& envelope,
+                   block ? ReadConfigEnvelopeFor(blocks_, block->view) : std::unexpected(block.error()));
+  if (config_ == nullptr || envelope != envelope_) {
     // The name of the channel decides only whether a transaction gets as far as its endorsements.
     const std::size_t failed = block->codes.find(static_cast<char>(validation::Code::kEndorsementPolicyFailure));
     if (failed == ByteView::npos) return Fail(ErrorCode::kNotFound, "no policy has failed in block {}", number);
     const ByteView channel = validation::ParseTransaction(block->view.transactions[failed]).channel_id;
-    auto config = msp::ChannelConfig::FromEnvelope(std::string(channel), *envelope);
-    if (!config) return std::unexpected(config.error());
-    config_ = std::move(*config);
-    envelope_ = std::move(*envelope);
+    GRAPEVINE_ASSIGN(config_, msp::ChannelConfig::FromEnvelope(std::string(channel), envelope));
+    envelope_ = std::move(envelope);
   }
-  auto prepared = validation::PreparedBlock::Parse(block->bytes, config_);
-  if (!prepared) return std::unexpected(prepared.error());
-  block_ = std::move(*prepared);
+  GRAPEVINE_ASSIGN(block_, validation::PreparedBlock::Parse(block->bytes, config_));
   return {};
 }
 
 Result<PolicyFailure> PolicyExplainer::FindFailure(state::Version place) {
-  if (auto prepared = Prepare(place.block); !prepared) return std::unexpected(prepared.error());
+  GRAPEVINE_TRY(Prepare(place.block));
   if (place.transaction >= block_->signers.size()) return Fail(ErrorCode::kNotFound, "there is no such transaction");
   state_.MoveTo(place.block);
   const std::vector<std::size_t> chosen = WithPolicyChangers(block_->block, place.transaction);
@@ -174,9 +169,8 @@ Result<PolicyFailure> PolicyExplainer::FindFailure(state::Version place) {
     return index < codes.size() && codes[index] == static_cast<char>(validation::Code::kDuplicateId);
   };
   validation::ChainJudge judge(state_, state::StateDatabase::kLevelDb, has_id, {place.block, {}, config_});
-  auto failures = judge.FindPolicyFailures(*block_, chosen);
-  if (!failures) return std::unexpected(failures.error());
-  if (!failures->empty() && failures->back().transaction == place.transaction) return std::move(failures->back());
+  GRAPEVINE_ASSIGN(auto&& failures, judge.FindPolicyFailures(*block_, chosen));
+  if (!failures.empty() && failures.back().transaction == place.transaction) return std::move(failures.back());
   if (state_.has_guessed()) return Fail(ErrorCode::kExhausted, "a key's policy at that block was not found");
   const auto& called = block_->block.transactions[place.transaction].chaincode;
   return Fail(ErrorCode::kNotFound, "{}",

@@ -31,20 +31,18 @@ std::unexpected<base::Error> PrivateStoreIsOpening() {
 base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& store, const follower::JudgedState& state,
                                         const privatedata::CollectionName& name, bool checks_unseen,
                                         const privatedata::MissingPlaces* listed) {
-  const auto loss = privatedata::CountLoss(store, state, name, checks_unseen, listed);
-  if (!loss) return std::unexpected(loss.error());
-  const bool is_incomplete = loss->keys > 0 && !loss->is_accepted;
-  const char* const known = loss->keys > 0 ? "accepted" : loss->is_member ? "complete" : "notMember";
-  json description = {{"state", is_incomplete      ? "incomplete"
-                                : loss->is_counted ? known
-                                                   : "unchecked"},
-                      {"lackingKeys", loss->keys},
+  GRAPEVINE_ASSIGN(const auto& loss, privatedata::CountLoss(store, state, name, checks_unseen, listed));
+  const bool is_incomplete = loss.keys > 0 && !loss.is_accepted;
+  const char* const known = loss.keys > 0 ? "accepted" : loss.is_member ? "complete" : "notMember";
+  json description = {{"state", is_incomplete     ? "incomplete"
+                                : loss.is_counted ? known
+                                                  : "unchecked"},
+                      {"lackingKeys", loss.keys},
                       {"refusesQueries", is_incomplete}};
-  if (loss->keys > 0) description.update({{"firstBlock", loss->first_block}, {"lastBlock", loss->last_block}});
-  const auto sets = privatedata::CountUnacceptedSets(store, name, state.height(), listed);
-  if (!sets) return std::unexpected(sets.error());
-  if (sets->count > 0) description.update({{"unacceptedSets", sets->count}, {"lastSetBlock", sets->last_block}});
-  if (loss->accepted_end > 0) description["acceptedThrough"] = loss->accepted_end - 1;
+  if (loss.keys > 0) description.update({{"firstBlock", loss.first_block}, {"lastBlock", loss.last_block}});
+  GRAPEVINE_ASSIGN(const auto& sets, privatedata::CountUnacceptedSets(store, name, state.height(), listed));
+  if (sets.count > 0) description.update({{"unacceptedSets", sets.count}, {"lastSetBlock", sets.last_block}});
+  if (loss.accepted_end > 0) description["acceptedThrough"] = loss.accepted_end - 1;
   return description;
 }
 
@@ -97,14 +95,12 @@ PrivateDataFacts FindPrivateDataFacts(node::Channel& peer, const channel::Gossip
 
 base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   if (!facts.store->IsOpen()) return PrivateStoreIsOpening();
-  const auto progress = facts.store->ReadProgress();
-  if (!progress) return std::unexpected(progress.error());
+  GRAPEVINE_ASSIGN(const auto& progress, facts.store->ReadProgress());
   std::map<privatedata::CollectionName, MissingSets> missing;
-  privatedata::MissingPlaces listed{.progress = *progress, .places = {}};
+  privatedata::MissingPlaces listed{.progress = progress, .places = {}};
   for (std::optional<privatedata::SetPlace> last;;) {
-    const auto records = facts.store->ListMissing(last, kMissingSetsOfPage);
-    if (!records) return std::unexpected(records.error());
-    for (const auto& [place, record] : *records) {
+    GRAPEVINE_ASSIGN(const auto& records, facts.store->ListMissing(last, kMissingSetsOfPage));
+    for (const auto& [place, record] : records) {
       MissingSets& sets = missing[{place.chaincode, place.collection}];
       listed.places[privatedata::CollectionOf(place)].push_back(place);
       sets.since = std::min(sets.since, record.since);
@@ -114,8 +110,8 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
                             {"id", record.tx_id},
                             {"since", base::FormatRfc3339(record.since)}});
     }
-    if (records->size() < kMissingSetsOfPage) break;
-    last = records->back().first;
+    if (records.size() < kMissingSetsOfPage) break;
+    last = records.back().first;
   }
   json collections = json::array();
   for (const auto& [name, use] : facts.collections) {
@@ -140,10 +136,10 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   if (facts.loss)
     description["lost"] = {{"height", facts.loss->end}, {"since", base::FormatRfc3339(facts.loss->since)}};
   // Only the store's first job finds out whether a comparison is needed.
-  if (facts.height > 0 || progress->is_comparing) description["comparing"] = progress->is_comparing;
+  if (facts.height > 0 || progress.is_comparing) description["comparing"] = progress.is_comparing;
   // A channel without private data stores its progress only now and then.
-  if (progress->older < progress->older_end && (progress->is_comparing || !facts.collections.empty())) {
-    description["olderBlocks"] = {{"next", progress->older}, {"end", progress->older_end}};
+  if (progress.older < progress.older_end && (progress.is_comparing || !facts.collections.empty())) {
+    description["olderBlocks"] = {{"next", progress.older}, {"end", progress.older_end}};
   }
   AddCompleteness(facts, listed, description);
   return description;
@@ -152,10 +148,9 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
 base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const privatedata::CollectionName& collection) {
   if (!facts.store->IsOpen()) return PrivateStoreIsOpening();
   const auto state = facts.shown->AtOneMoment();
-  const auto terms =
-      state ? privatedata::FindCollection(*state, collection, state->height()) : std::unexpected(state.error());
-  if (!terms) return std::unexpected(terms.error());
-  if (!*terms) {
+  GRAPEVINE_ASSIGN(const auto& terms, state ? privatedata::FindCollection(*state, collection, state->height())
+                                            : std::unexpected(state.error()));
+  if (!terms) {
     return base::Fail(base::ErrorCode::kNotFound, "chaincode '{}' has no collection '{}' in channel {}",
                       collection.first, collection.second, facts.channel);
   }

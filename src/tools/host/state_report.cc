@@ -49,28 +49,26 @@ Result<json> DescribeKey(const follower::JudgedState& blocks, const StateQuestio
     return Fail(ErrorCode::kUnavailable, "the world state of channel '{}' cannot be read at the moment",
                 question.channel);
   }
-  const auto value = blocks.Get(question.chaincode, question.key);
-  if (!value) return std::unexpected(value.error());
+  GRAPEVINE_ASSIGN(const auto& value, blocks.Get(question.chaincode, question.key));
   json description = {{"channel", question.channel},
                       {"chaincode", question.chaincode},
                       {"key", question.key},
                       {"height", blocks.height()},
-                      {"exists", value->has_value()}};
-  if (*value) {
-    AddBytes((*value)->value, "value", description);
-    description["block"] = (*value)->version.block;
-    description["transaction"] = (*value)->version.transaction;
-    AddKeyPolicy((*value)->metadata, description);
+                      {"exists", value.has_value()}};
+  if (value) {
+    AddBytes(value->value, "value", description);
+    description["block"] = value->version.block;
+    description["transaction"] = value->version.transaction;
+    AddKeyPolicy(value->metadata, description);
   }
   if (question.with_history) {
-    const auto history = blocks.ReadHistory(question.chaincode, question.key);
-    if (!history) return std::unexpected(history.error());
+    GRAPEVINE_ASSIGN(const auto& history, blocks.ReadHistory(question.chaincode, question.key));
     json& changes = description["history"] = json::array();
-    for (const validation::KeyChange& change : history->changes) changes.push_back(DescribeChange(change));
-    description["historyComplete"] = history->is_complete;
+    for (const validation::KeyChange& change : history.changes) changes.push_back(DescribeChange(change));
+    description["historyComplete"] = history.is_complete;
     if (blocks.beginning() != nullptr) description["snapshotBlock"] = blocks.beginning()->last_block;
   }
-  if (*value || !description.value("history", json::array()).empty()) return description;
+  if (value || !description.value("history", json::array()).empty()) return description;
   if (IsUndefined(blocks, question.chaincode)) return NoSuchChaincode(blocks, question.channel, question.chaincode);
   return Fail(ErrorCode::kNotFound, "chaincode '{}' has no key '{}' in channel '{}' (height {})", question.chaincode,
               Printable(question.key), question.channel, blocks.height());
@@ -91,8 +89,7 @@ Result<json> DescribeKeys(const follower::JudgedState& blocks, const KeysQuestio
     bytes += key.size() + stored.value.size();
     return true;
   };
-  const auto scanned = blocks.Scan(question.chaincode, std::max(question.prefix, question.start), {}, add);
-  if (!scanned) return std::unexpected(scanned.error());
+  GRAPEVINE_TRY(blocks.Scan(question.chaincode, std::max(question.prefix, question.start), {}, add));
   if (keys.empty() && IsUndefined(blocks, question.chaincode)) {
     return NoSuchChaincode(blocks, question.channel, question.chaincode);
   }

@@ -46,9 +46,8 @@ base::Result<common::ConfigGroup> ReadConfigAfter(const follower::JudgedState& b
                                                   bool may_refer = true) {
   const auto block = blocks.Read(number);
   const auto view = block ? ledger::ParseBlock(*block) : std::unexpected(block.error());
-  const auto last = view ? ledger::LastConfigNumber(*view) : std::unexpected(view.error());
-  if (!last) return std::unexpected(last.error());
-  if (*last != number && may_refer) return ReadConfigAfter(blocks, *last, false);
+  GRAPEVINE_ASSIGN(const auto& last, view ? ledger::LastConfigNumber(*view) : std::unexpected(view.error()));
+  if (last != number && may_refer) return ReadConfigAfter(blocks, last, false);
   common::ConfigEnvelope envelope;
   if (!ledger::IsConfigBlock(*view) ||
       !envelope.ParseFromString(std::string(validation::ParseTransaction(view->transactions[0]).data)))

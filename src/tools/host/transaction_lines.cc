@@ -68,13 +68,13 @@ class LinesReader {
 
   Result<FeedLines> Read(const follower::JudgedBlocks& blocks) {
     while (lines_.next.block < blocks.height() && !is_full()) {
-      if (auto read = ReadRun(blocks); !read) return std::unexpected(read.error());
+      GRAPEVINE_TRY(ReadRun(blocks));
     }
     return std::move(lines_);
   }
 
   Result<FeedLines> Read(const ledger::BlockView& block) {
-    if (auto added = AddBlock(block); !added) return std::unexpected(added.error());
+    GRAPEVINE_TRY(AddBlock(block));
     return std::move(lines_);
   }
 
@@ -85,12 +85,12 @@ class LinesReader {
     const std::uint64_t first = lines_.next.block;
     // BrowsedBlock explains why the ledger lacks a block.
     if (first < blocks.first_block()) return std::unexpected(BrowsedBlock::Read(blocks, first).error());
-    const auto run = blocks.ReadRun(first, UINT64_MAX, std::min(ledger::kRunBytes, bounds_.read_bytes - read_bytes_));
-    if (!run) return std::unexpected(run.error());
-    read_bytes_ += run->bytes;
-    for (const ledger::BlockView& block : run->blocks) {
+    GRAPEVINE_ASSIGN(const auto& run,
+                     blocks.ReadRun(first, UINT64_MAX, std::min(ledger::kRunBytes, bounds_.read_bytes - read_bytes_)));
+    read_bytes_ += run.bytes;
+    for (const ledger::BlockView& block : run.blocks) {
       if (lines_.text.size() >= bounds_.answer_bytes) break;
-      if (auto added = AddBlock(block); !added) return added;
+      GRAPEVINE_TRY(AddBlock(block));
     }
     return {};
   }
@@ -98,11 +98,10 @@ class LinesReader {
   // Adds what is left of the next block, or as much as fits.
   Result<void> AddBlock(const ledger::BlockView& block) {
     FeedPosition& next = lines_.next;
-    const auto codes = ledger::TransactionCodes(block);
-    if (!codes) return std::unexpected(codes.error());
-    for (; next.transaction < codes->size(); ++next.transaction) {
+    GRAPEVINE_ASSIGN(const auto& codes, ledger::TransactionCodes(block));
+    for (; next.transaction < codes.size(); ++next.transaction) {
       if (lines_.text.size() >= bounds_.answer_bytes) return {};
-      Add(block.transactions[next.transaction], static_cast<std::uint8_t>((*codes)[next.transaction]));
+      Add(block.transactions[next.transaction], static_cast<std::uint8_t>(codes[next.transaction]));
     }
     next = {.block = next.block + 1, .transaction = 0};
     return {};

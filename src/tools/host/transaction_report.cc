@@ -105,15 +105,12 @@ Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedState& blocks, std
     return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger begins with block {}, after a snapshot", number,
                 blocks.first_block());
   }
-  auto bytes = blocks.Read(number);
-  if (!bytes) return std::unexpected(bytes.error());
-  BrowsedBlock block{.bytes = std::move(*bytes), .view = {}, .codes = {}};
-  auto view = ledger::ParseBlock(block.bytes);
-  if (!view) return std::unexpected(view.error());
-  const auto codes = ledger::TransactionCodes(*view);
-  if (!codes) return std::unexpected(codes.error());
-  block.view = std::move(*view);
-  block.codes = *codes;
+  GRAPEVINE_ASSIGN(auto&& bytes, blocks.Read(number));
+  BrowsedBlock block{.bytes = std::move(bytes), .view = {}, .codes = {}};
+  GRAPEVINE_ASSIGN(auto&& view, ledger::ParseBlock(block.bytes));
+  GRAPEVINE_ASSIGN(const auto& codes, ledger::TransactionCodes(view));
+  block.view = std::move(view);
+  block.codes = codes;
   return block;
 }
 
@@ -188,11 +185,10 @@ Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std:
 
 Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
                                    state::Version place, bool is_whole, const ConflictSources& sources) {
-  const auto block = BrowsedBlock::ReadAt(blocks, place);
-  if (!block) return std::unexpected(block.error());
-  const ByteView envelope = block->view.transactions[place.transaction];
+  GRAPEVINE_ASSIGN(const auto& block, BrowsedBlock::ReadAt(blocks, place));
+  const ByteView envelope = block.view.transactions[place.transaction];
   const validation::Transaction transaction = validation::ParseTransaction(envelope);
-  const std::uint8_t code = block->code(place.transaction);
+  const std::uint8_t code = block.code(place.transaction);
   json description = {{"id", ledger::TransactionId(envelope)},
                       {"channel", channel},
                       {"block", place.block},

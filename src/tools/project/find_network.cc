@@ -342,14 +342,13 @@ void PreferOpenedTestNetwork(Evidence& evidence, ConfigtxChoice& choice) {
 }
 
 Result<FoundNetwork> NetworkWithoutFablo(Evidence& evidence, const std::string& source) {
-  auto choice = ChooseConfigtx(evidence, source);
-  if (!choice) return std::unexpected(choice.error());
-  if (source.empty()) PreferOpenedTestNetwork(evidence, *choice);
-  SetOtherNetworksAside(choice->networks, evidence);
+  GRAPEVINE_ASSIGN(auto&& choice, ChooseConfigtx(evidence, source));
+  if (source.empty()) PreferOpenedTestNetwork(evidence, choice);
+  SetOtherNetworksAside(choice.networks, evidence);
   evidence.scripts = ReadScriptEvidence(evidence.files, evidence.commands, evidence.chaincode_folders);
-  auto network = choice->networks.empty() ? TestNetwork(evidence) : NetworkOfChoice(evidence, *choice);
+  auto network = choice.networks.empty() ? TestNetwork(evidence) : NetworkOfChoice(evidence, choice);
   if (!network) return network;
-  network->notes.insert(network->notes.end(), choice->notes.begin(), choice->notes.end());
+  network->notes.insert(network->notes.end(), choice.notes.begin(), choice.notes.end());
   DecideUsers(evidence, *network);
   DecideChaincodes(evidence, *network);
   return network;

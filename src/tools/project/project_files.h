@@ -40,9 +40,8 @@ struct ProjectFiles {
   template <typename Value>
   base::Result<Value> Parse(const std::string& path,
                             base::Result<Value> (*reader)(const std::string& text, const std::string& file)) const {
-    const auto text = read(path);
-    if (!text) return std::unexpected(text.error());
-    return reader(*text, path);
+    GRAPEVINE_ASSIGN(const auto& text, read(path));
+    return reader(text, path);
   }
   std::vector<std::string> Below(const std::string& folder) const;
   bool HasFolder(const std::string& folder) const;

@@ -24,10 +24,9 @@ base::Result<YamlNode> ReadYamlTree(const std::string& text, const std::string& 
 template <typename Read>
 base::Result<std::invoke_result_t<Read, const YamlNode&>> ReadYaml(const std::string& text, const std::string& file,
                                                                    Read read) {
-  const auto tree = ReadYamlTree(text, file);
-  if (!tree) return std::unexpected(tree.error());
+  GRAPEVINE_ASSIGN(const auto& tree, ReadYamlTree(text, file));
   try {
-    return read(*tree);
+    return read(tree);
   } catch (const YamlError& error) {
     return base::Fail(base::ErrorCode::kInvalid, "{}:{}: {}", file, error.line, Printable(error.problem));
   }

@@ -27,20 +27,19 @@ base::ByteView LastValueOf(base::ByteView message, std::uint32_t field) {
 }  // namespace
 
 base::Result<Claims> Claims::Read(base::ByteView id_bytes) {
-  const auto identity = DecodedMessage::Decode(MessageType::kIdentity, id_bytes);
-  if (!identity) return std::unexpected(identity.error());
-  const base::ByteView x = identity->Bytes(IdentityField::kX);
-  const base::ByteView y = identity->Bytes(IdentityField::kY);
+  GRAPEVINE_ASSIGN(const auto& identity, DecodedMessage::Decode(MessageType::kIdentity, id_bytes));
+  const base::ByteView x = identity.Bytes(IdentityField::kX);
+  const base::ByteView y = identity.Bytes(IdentityField::kY);
   if (x.empty() || y.empty()) return base::Fail(base::ErrorCode::kInvalid, "its pseudonym lacks a coordinate");
-  const auto unit = DecodedMessage::Decode(MessageType::kUnit, identity->Bytes(IdentityField::kUnit));
+  const auto unit = DecodedMessage::Decode(MessageType::kUnit, identity.Bytes(IdentityField::kUnit));
   if (!unit) return base::Wrap(unit.error(), "its OU");
-  const auto role = DecodedMessage::Decode(MessageType::kRole, identity->Bytes(IdentityField::kRole));
+  const auto role = DecodedMessage::Decode(MessageType::kRole, identity.Bytes(IdentityField::kRole));
   if (!role) return base::Wrap(role.error(), "its role");
   // Both messages begin with an MSP id, which Fabric compares with nothing.
   return Claims{.pseudonym = std::string(x).append(y),
                 .unit = std::string(unit->Bytes(2)),
                 .role = role->Number(2),
-                .proof = std::string(identity->Bytes(IdentityField::kProof)),
+                .proof = std::string(identity.Bytes(IdentityField::kProof)),
                 .encoded_unit = unit->encoded(),
                 .encoded_role = role->encoded()};
 }

@@ -37,18 +37,17 @@ bool ProvesItsSecret(const DecodedMessage& key, const pairing::G2& w, const pair
 
 base::Result<Issuer> Issuer::Read(base::ByteView encoded) {
   const auto fail = [](const char* reason) { return base::Fail(base::ErrorCode::kInvalid, "{}", reason); };
-  const auto key = DecodedMessage::Decode(MessageType::kIssuerKey, encoded);
-  if (!key) return std::unexpected(key.error());
-  if (!std::ranges::equal(key->Elements(KeyField::kAttributeNames, kAttributeNames.size() + 1), kAttributeNames)) {
+  GRAPEVINE_ASSIGN(const auto& key, DecodedMessage::Decode(MessageType::kIssuerKey, encoded));
+  if (!std::ranges::equal(key.Elements(KeyField::kAttributeNames, kAttributeNames.size() + 1), kAttributeNames)) {
     return fail("its attributes are not OU, Role, EnrollmentID and RevocationHandle");
   }
-  const auto hs = ReadG1(key->Message(KeyField::kHs));
-  const auto hr = ReadG1(key->Message(KeyField::kHr));
-  const auto w = ReadG2(key->Message(KeyField::kW));
-  const auto u = ReadG1(key->Message(KeyField::kU));
-  const auto v = ReadG1(key->Message(KeyField::kV));
+  const auto hs = ReadG1(key.Message(KeyField::kHs));
+  const auto hr = ReadG1(key.Message(KeyField::kHr));
+  const auto w = ReadG2(key.Message(KeyField::kW));
+  const auto u = ReadG1(key.Message(KeyField::kU));
+  const auto v = ReadG1(key.Message(KeyField::kV));
   std::vector<std::optional<pairing::G1>> h;
-  for (const DecodedMessage& point : key->Messages(KeyField::kAttributes, std::numeric_limits<std::size_t>::max())) {
+  for (const DecodedMessage& point : key.Messages(KeyField::kAttributes, std::numeric_limits<std::size_t>::max())) {
     h.push_back(ReadG1(point));
   }
   const bool has_attributes =
@@ -58,12 +57,12 @@ base::Result<Issuer> Issuer::Read(base::ByteView encoded) {
   }
   // Fabric does not ask this, but its arithmetic presumes it. For another W its verdicts cannot be predicted.
   if (!w->IsInSubgroup()) return fail("its point W is not in G2");
-  if (!ProvesItsSecret(*key, *w, *u, *v)) return fail("its proof does not hold on the curve FP256BN");
+  if (!ProvesItsSecret(key, *w, *u, *v)) return fail("its proof does not hold on the curve FP256BN");
   return Issuer{.h_secret = *hs,
                 .h_random = *hr,
                 .h_attributes = {*h[0], *h[1], *h[2], *h[3]},
                 .w = pairing::MillerLines(*w),
-                .hash = HashModuloR({key->Without(KeyField::kHash).encoded()})};
+                .hash = HashModuloR({key.Without(KeyField::kHash).encoded()})};
 }
 
 }  // namespace grapevine::msp::idemix

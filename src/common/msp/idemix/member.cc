@@ -23,24 +23,22 @@ Verdict Member::CheckSignature(std::array<base::ByteView, 2> message, base::Byte
 
 base::Result<IdentityPtr> DeserializeMember(const std::string& msp_id, std::shared_ptr<const Organization> organization,
                                             base::ByteView id_bytes) {
-  const auto claims = Claims::Read(id_bytes);
-  if (!claims) return std::unexpected(claims.error());
-  Member member{.organization = std::move(organization), .role = claims->role, .role_name = claims->role_name()};
+  GRAPEVINE_ASSIGN(const auto& claims, Claims::Read(id_bytes));
+  Member member{.organization = std::move(organization), .role = claims.role, .role_name = claims.role_name()};
   const base::Result<Issuer>& issuer = member.organization->issuer;
   std::string coordinates;
   if (issuer) {
-    const auto pseudonym = ReadPseudonym(claims->pseudonym);
-    if (!pseudonym) return std::unexpected(pseudonym.error());
-    coordinates = HashedForm(*pseudonym).substr(1);
-    member.pseudonym = *pseudonym;
-    member.digest = crypto::Sha256(SerializeIdentity(msp_id, claims->EncodeAgain(coordinates)));
-    member.proof = VerifyProof(*issuer, *claims, *pseudonym);
+    GRAPEVINE_ASSIGN(const auto& pseudonym, ReadPseudonym(claims.pseudonym));
+    coordinates = HashedForm(pseudonym).substr(1);
+    member.pseudonym = pseudonym;
+    member.digest = crypto::Sha256(SerializeIdentity(msp_id, claims.EncodeAgain(coordinates)));
+    member.proof = VerifyProof(*issuer, claims, pseudonym);
   } else {
     member.proof = WithoutIssuer(*member.organization);
   }
   base::Result<void> validation = member.proof.InRequest();
   return std::make_shared<const Identity>(msp_id, std::make_shared<const Member>(std::move(member)),
-                                          base::ToHex(coordinates), OrganizationalUnit{claims->unit, {}},
+                                          base::ToHex(coordinates), OrganizationalUnit{claims.unit, {}},
                                           std::move(validation));
 }
 

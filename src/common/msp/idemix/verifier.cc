@@ -78,25 +78,24 @@ struct Proof {
 // Checks the conditions 1 to 4.
 base::Result<Proof> ReadProof(base::ByteView encoded) {
   constexpr auto kInvalid = base::ErrorCode::kInvalid;
-  auto message = DecodedMessage::Decode(MessageType::kProof, encoded);
-  if (!message) return std::unexpected(message.error());
-  const auto a_prime = ReadG1(message->Message(ProofField::kAPrime));
-  const auto a_bar = ReadG1(message->Message(ProofField::kABar));
-  const auto b_prime = ReadG1(message->Message(ProofField::kBPrime));
-  const auto pseudonym = ReadG1(message->Message(ProofField::kPseudonym));
-  if (!a_prime || !a_bar || !b_prime || !pseudonym || !ReadG2(message->Message(ProofField::kEpochKey))) {
+  GRAPEVINE_ASSIGN(auto&& message, DecodedMessage::Decode(MessageType::kProof, encoded));
+  const auto a_prime = ReadG1(message.Message(ProofField::kAPrime));
+  const auto a_bar = ReadG1(message.Message(ProofField::kABar));
+  const auto b_prime = ReadG1(message.Message(ProofField::kBPrime));
+  const auto pseudonym = ReadG1(message.Message(ProofField::kPseudonym));
+  if (!a_prime || !a_bar || !b_prime || !pseudonym || !ReadG2(message.Message(ProofField::kEpochKey))) {
     return base::Fail(kInvalid, "one of its points is missing, or has a coordinate that is not 32 bytes long");
   }
-  if (message->Elements(ProofField::kHidden, kHiddenAttributes + 1).size() != kHiddenAttributes) {
+  if (message.Elements(ProofField::kHidden, kHiddenAttributes + 1).size() != kHiddenAttributes) {
     return base::Fail(kInvalid, "it does not hide exactly {} attributes", kHiddenAttributes);
   }
-  const auto non_revocation = message->Message(ProofField::kNonRevocation);
+  const auto non_revocation = message.Message(ProofField::kNonRevocation);
   if (!non_revocation) return base::Fail(kInvalid, "it has no proof of non-revocation");
   if (const std::int32_t algorithm = non_revocation->Number(1); algorithm != 0) {
     return base::Fail(kInvalid, "its revocation algorithm {} is unknown; expected 0, which is none", algorithm);
   }
   if (a_prime->is_infinity()) return base::Fail(kInvalid, "its point A' is infinity, or is off the curve");
-  return Proof{std::move(*message), *a_prime, *a_bar, *b_prime, *pseudonym};
+  return Proof{std::move(message), *a_prime, *a_bar, *b_prime, *pseudonym};
 }
 
 // Checks condition 5, e(W, A') = e(g2, A-bar), as e(W, A') e(g2, -A-bar) = 1.

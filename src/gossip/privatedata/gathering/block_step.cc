@@ -43,12 +43,10 @@ Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint6
     for (const state::KeyWrite& write : part.writes) {
       const ByteView chaincode = DefinedBy(part.name, write.key);
       if (chaincode.empty()) continue;
-      const auto earlier = chain.CollectionsFor(chaincode, block);
-      if (!earlier) return std::unexpected(earlier.error());
-      const auto later = chain.CollectionsFor(chaincode, block + 1);
-      if (!later) return std::unexpected(later.error());
-      const auto before = validation::ShareCollections(*earlier);
-      const auto after = validation::ShareCollections(*later);
+      GRAPEVINE_ASSIGN(const auto& earlier, chain.CollectionsFor(chaincode, block));
+      GRAPEVINE_ASSIGN(const auto& later, chain.CollectionsFor(chaincode, block + 1));
+      const auto before = validation::ShareCollections(earlier);
+      const auto after = validation::ShareCollections(later);
       if (before == nullptr || after == nullptr) continue;
       for (const auto& [name, terms] : *after) {
         if (terms.IsMember(organization) && before->contains(name) && !before->at(name).IsMember(organization))
@@ -123,9 +121,8 @@ class SetOfSnapshot {
 }  // namespace
 
 Result<validation::ParsedBlock> ReadParsed(follower::JudgedState& chain, std::uint64_t number) {
-  auto block = chain.Read(number);
-  if (!block) return std::unexpected(block.error());
-  return validation::ParsedBlock::Parse(std::move(*block));
+  GRAPEVINE_ASSIGN(auto&& block, chain.Read(number));
+  return validation::ParsedBlock::Parse(std::move(block));
 }
 
 std::vector<KeyPurge> FindPurges(const validation::ParsedBlock& block) {
@@ -156,32 +153,30 @@ MissingSet DescribeMissing(const SetPlace& place, const MissingRecord& record, c
 
 Result<void> BlockStep::Look(std::uint64_t number) {
   if (number < job_.chain.first_block()) return LookAtSnapshot(number);
-  if (auto loaded = LoadWaiting(number); !loaded) return loaded;
+  GRAPEVINE_TRY(LoadWaiting(number));
   if (job_.chain.IsPublic(number) && imported_.empty()) return RemoveStrays(number);
-  const auto block = ReadParsed(job_.chain, number);
-  if (!block) return std::unexpected(block.error());
+  GRAPEVINE_ASSIGN(const auto& block, ReadParsed(job_.chain, number));
   std::vector<std::pair<SetPlace, CommittedSet>> duplicates;  // These wait for the block's purges.
-  for (std::size_t i = 0; i < block->transactions.size(); ++i) {
-    const validation::Transaction& transaction = block->transactions[i];
+  for (std::size_t i = 0; i < block.transactions.size(); ++i) {
+    const validation::Transaction& transaction = block.transactions[i];
     for (const CommittedSet& set : FindCommittedSets(transaction)) {
       const SetPlace place{number, i, std::string(set.chaincode), std::string(set.collection)};
       if (set.key_hashes.empty() || !settled_.insert(place).second) continue;
-      if (!IsValid(*block, i) && names_.contains({std::string(transaction.id), place.chaincode, place.collection})) {
+      if (!IsValid(block, i) && names_.contains({std::string(transaction.id), place.chaincode, place.collection})) {
         duplicates.emplace_back(place, set);
-      } else if (auto looked = LookAt(*block, set, place); !looked) {
+      } else if (auto looked = LookAt(block, set, place); !looked) {
         return looked;
       }
     }
-    if (!transaction.results || !IsValid(*block, i)) continue;
-    const auto admitted = IsAdmittedBy(transaction, number, job_.chain, job_.organization);
-    if (!admitted) return std::unexpected(admitted.error());
-    is_admitted_ = is_admitted_ || *admitted;
+    if (!transaction.results || !IsValid(block, i)) continue;
+    GRAPEVINE_ASSIGN(const auto& admitted, IsAdmittedBy(transaction, number, job_.chain, job_.organization));
+    is_admitted_ = is_admitted_ || admitted;
   }
   Result<void> done = Write();
   if (done) done = RemoveStrays(number);
-  if (done) done = store_.Purge(FindPurges(*block));
+  if (done) done = store_.Purge(FindPurges(block));
   for (const auto& [place, set] : duplicates) {
-    if (done) done = LookAt(*block, set, place);
+    if (done) done = LookAt(block, set, place);
   }
   return done && !duplicates.empty() ? store_.Write() : done;
 }
@@ -190,57 +185,54 @@ Result<void> BlockStep::LookAt(const validation::ParsedBlock& block, const Commi
   const validation::Transaction& transaction = block.transactions[place.transaction];
   const bool is_valid = IsValid(block, place.transaction);
   const auto rights = job_.rights.Find({place.chaincode, place.collection}, place.block);
-  const auto origin = rights ? FindOrigin(job_.chain, block, place) : std::unexpected(rights.error());
-  if (!origin) return std::unexpected(origin.error());
+  GRAPEVINE_ASSIGN(const auto& origin, rights ? FindOrigin(job_.chain, block, place) : std::unexpected(rights.error()));
   const SetName name{std::string(transaction.id), place.chaincode, place.collection};
   if (!names_.insert(name).second) {  // A repeated transaction gets its set from the first one, which must be stored.
-    if (auto written = store_.Write(); !written) return written;
+    GRAPEVINE_TRY(store_.Write());
   }
   base::IndexBatch removal;
-  const bool may_get_set = MayGetSet(*origin, place, *rights, job_);
-  const auto pushed = may_get_set ? job_.pushed.Take(name, set.hash, removal) : TransientStore::Taken();
-  if (!pushed) return std::unexpected(pushed.error());
-  job_.gathered.wrong += pushed->wrong;
-  if (pushed->wrong > 0 || (!pushed->content && !removal.changes.empty()))
+  const bool may_get_set = MayGetSet(origin, place, *rights, job_);
+  GRAPEVINE_ASSIGN(const auto& pushed,
+                   may_get_set ? job_.pushed.Take(name, set.hash, removal) : TransientStore::Taken());
+  job_.gathered.wrong += pushed.wrong;
+  if (pushed.wrong > 0 || (!pushed.content && !removal.changes.empty()))
     store_.Erase(std::exchange(removal, {}), place.block);
 
   const GatherProgress& progress = *store_.progress();
   MissingRecord record{.tx_id = name.tx_id,
                        .hash = std::string(set.hash),
                        .endorsers = {},
-                       .facts = {.key_hashes = set.key_hashes, .expires_with = rights->ExpiresWith(origin->block)},
+                       .facts = {.key_hashes = set.key_hashes, .expires_with = rights->ExpiresWith(origin.block)},
                        .since = job_.now};
   const bool is_new = place.block >= std::max(progress.next, job_.trusted_height);
   const bool is_over = store_.IsOver(record.facts);
   const bool is_member = rights->IsMember(job_.organization);
-  if (auto noted = is_member ? NoteIfRemovedSince(place, is_over) : Result<void>(); !noted) return noted;
+  GRAPEVINE_TRY(is_member ? NoteIfRemovedSince(place, is_over) : Result<void>());
   if (!is_member && job_.chain.height() < progress.next) {
     const auto use = store_.uses().find(CollectionOf(place));
     if (use != store_.uses().end() && use->second.held > 0) needs_later_state_ = true;
   }
   const bool is_wanted = !is_over && is_member && may_get_set;
-  const bool has_copy = pushed->content || imported_.contains(place) || earlier_.contains(place);
+  const bool has_copy = pushed.content || imported_.contains(place) || earlier_.contains(place);
   if (!is_wanted && !has_copy && !progress.is_comparing) return {};
   if (!transaction.id.empty() && transaction.id.size() <= kMaxSampledIdBytes && !std::exchange(has_sampled_, true)) {
     store_.SampleTransaction(place, transaction.id);
   }
-  SetUpdate update(store_, job_.chain, place, *origin, set, record);
-  const auto was_committed = OfferWaiting(update, place, is_over);
-  if (!was_committed) return std::unexpected(was_committed.error());
-  if (pushed->content) update.Discard(*pushed->content, std::move(removal));
-  if (pushed->content && is_wanted) update.Offer(*pushed->content);
+  SetUpdate update(store_, job_.chain, place, origin, set, record);
+  GRAPEVINE_ASSIGN(const auto& was_committed, OfferWaiting(update, place, is_over));
+  if (pushed.content) update.Discard(*pushed.content, std::move(removal));
+  if (pushed.content && is_wanted) update.Offer(*pushed.content);
   if (is_wanted && !update.is_exact()) {
-    if (auto offered = OfferRepeated(update, name, place); !offered) return offered;
+    GRAPEVINE_TRY(OfferRepeated(update, name, place));
     record.endorsers = EndorsersOf(transaction, rights->organizations);
-    record.is_awaited = is_valid && is_new && !*was_committed;
+    record.is_awaited = is_valid && is_new && !was_committed;
   }
   for (const state::KeyWrite* write : set.writes) record.value_hashes += write->is_delete ? "" : write->value;
-  const auto outcome = update.Finish(is_wanted);
-  if (!outcome) return std::unexpected(outcome.error());
-  if (*outcome != SetUpdate::Outcome::kNewlyMissing) return {};
+  GRAPEVINE_ASSIGN(const auto& outcome, update.Finish(is_wanted));
+  if (outcome != SetUpdate::Outcome::kNewlyMissing) return {};
   std::vector<MissingSet>& missing = job_.gathered.missing;
   missing.emplace_back(DescribeMissing(place, record, *rights)).is_valid = is_valid;
-  if (is_new && !*was_committed) std::swap(missing[job_.gathered.new_missing++], missing.back());
+  if (is_new && !was_committed) std::swap(missing[job_.gathered.new_missing++], missing.back());
   return store_.IndexEarlierValues(place, set.writes);
 }
 
@@ -258,9 +250,8 @@ Result<void> BlockStep::OfferRepeated(SetUpdate& update, const SetName& name, co
   const auto first = job_.chain.FindTransaction(name.tx_id);
   if (!first) return first.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(first.error());
   if (std::pair(first->block, first->index) >= std::pair(place.block, place.transaction)) return {};
-  const auto rwset = store_.Read({first->block, first->index, place.chaincode, place.collection});
-  if (!rwset) return std::unexpected(rwset.error());
-  if (*rwset) update.Offer(**rwset);
+  GRAPEVINE_ASSIGN(const auto& rwset, store_.Read({first->block, first->index, place.chaincode, place.collection}));
+  if (rwset) update.Offer(*rwset);
   return {};
 }
 
@@ -274,9 +265,8 @@ Result<void> BlockStep::RemoveStrays(std::uint64_t number) {
     return true;
   });
   if (!read) return read;
-  const auto missing = store_.MissingIn(number);
-  if (!missing) return std::unexpected(missing.error());
-  for (const SetPlace& place : *missing) {
+  GRAPEVINE_ASSIGN(const auto& missing, store_.MissingIn(number));
+  for (const SetPlace& place : missing) {
     if (!settled_.contains(place)) store_.EndMissing(place);
   }
   return store_.Write();
@@ -286,14 +276,10 @@ Result<void> BlockStep::RemoveStrays(std::uint64_t number) {
 
 Result<void> BlockStep::LoadWaiting(std::uint64_t number) {
   if (number >= job_.imported_from) {
-    auto sets = job_.imported.Read(number);
-    if (!sets) return std::unexpected(sets.error());
-    imported_ = std::move(*sets);
+    GRAPEVINE_ASSIGN(imported_, job_.imported.Read(number));
   }
   if (!job_.binding.has_earlier_sets()) return {};
-  auto sets = job_.binding.earlier().Read(number);
-  if (!sets) return std::unexpected(sets.error());
-  earlier_ = std::move(*sets);
+  GRAPEVINE_ASSIGN(earlier_, job_.binding.earlier().Read(number));
   return {};
 }
 
@@ -307,9 +293,8 @@ void BlockStep::SetAside(const SetPlace& place, const std::string& unproved) {
 // because a later definition may have admitted it. Returns whether one shows that this peer has committed the
 // transaction before, so that applications need not wait for the set again.
 Result<bool> BlockStep::OfferWaiting(SetUpdate& update, const SetPlace& place, bool is_over) {
-  const auto unproved = update.Load();
-  if (!unproved) return std::unexpected(unproved.error());
-  SetAside(place, *unproved);
+  GRAPEVINE_ASSIGN(const auto& unproved, update.Load());
+  SetAside(place, unproved);
   bool was_committed = false;
   // An expired set is taken too, because a policy may have renewed its values. The next expiry removes the others.
   if (const auto imported = imported_.find(place); imported != imported_.end()) {
@@ -326,11 +311,10 @@ Result<bool> BlockStep::OfferWaiting(SetUpdate& update, const SetPlace& place, b
     ComparedSet compared = update.Offer(set.rwset);
     const EarlierLedger* const own = job_.binding.FindOwnLedger(set.ledger);
     if (own != nullptr && place.block < first_block && !compared.is_wrong) {
-      const auto kept = own->purged_to < first_block
-                            ? WithoutPossiblyPurged(job_.chain, place, set.rwset, own->purged_to)
-                            : set.rwset;
-      if (!kept) return std::unexpected(kept.error());
-      update.AddProved(*kept);
+      GRAPEVINE_ASSIGN(const auto& kept, own->purged_to < first_block
+                                             ? WithoutPossiblyPurged(job_.chain, place, set.rwset, own->purged_to)
+                                             : set.rwset);
+      update.AddProved(kept);
       update.NotePolicies(set.rwset);
       compared.rest.clear();
     }
@@ -362,15 +346,14 @@ Result<void> BlockStep::Write() {
 // ---- Blocks before the snapshot
 
 Result<void> BlockStep::LookAtSnapshot(std::uint64_t number) {
-  if (auto loaded = LoadWaiting(number); !loaded) return loaded;
-  auto sets = job_.snapshot.Take(number, store_.batch());
-  if (!sets) return std::unexpected(sets.error());
-  for (const auto& [place, rwset] : imported_) sets->try_emplace(place);
-  for (const auto& [place, copies] : earlier_) sets->try_emplace(place);
-  for (auto& [place, keys] : *sets) {
+  GRAPEVINE_TRY(LoadWaiting(number));
+  GRAPEVINE_ASSIGN(auto&& sets, job_.snapshot.Take(number, store_.batch()));
+  for (const auto& [place, rwset] : imported_) sets.try_emplace(place);
+  for (const auto& [place, copies] : earlier_) sets.try_emplace(place);
+  for (auto& [place, keys] : sets) {
     snapshot_keys_ += std::max<std::size_t>(keys.key_hashes.size() / kSetHashBytes, 1);
     settled_.insert(place);
-    if (auto looked = LookAtSnapshotSet(place, std::move(keys)); !looked) return looked;
+    GRAPEVINE_TRY(LookAtSnapshotSet(place, std::move(keys)));
   }
   return Write();
 }
@@ -378,8 +361,7 @@ Result<void> BlockStep::LookAtSnapshot(std::uint64_t number) {
 // `keys` is empty if the snapshot has none of this set, or if they were taken before.
 Result<void> BlockStep::LookAtSnapshotSet(const SetPlace& place, SnapshotKeys keys, ByteView pushed) {
   const auto rights = job_.rights.Find({place.chaincode, place.collection}, place.block);
-  const auto known = rights ? store_.FindMissing(place) : std::unexpected(rights.error());
-  if (!known) return std::unexpected(known.error());
+  GRAPEVINE_ASSIGN(const auto& known, rights ? store_.FindMissing(place) : std::unexpected(rights.error()));
   MissingRecord record{
       .tx_id = {},
       .hash = {},
@@ -387,17 +369,16 @@ Result<void> BlockStep::LookAtSnapshotSet(const SetPlace& place, SnapshotKeys ke
       .facts = {.key_hashes = std::move(keys.key_hashes), .expires_with = rights->ExpiresWith(place.block)},
       .since = job_.now,
       .value_hashes = std::move(keys.value_hashes)};
-  if (*known && record.value_hashes.empty()) record = **known;
+  if (known && record.value_hashes.empty()) record = *known;
   const SetOfSnapshot committed(record);
   const bool is_over = store_.IsOver(record.facts);
   const bool is_member = rights->IsMember(job_.organization);
-  if (auto noted = is_member ? NoteIfRemovedSince(place, is_over) : Result<void>(); !noted) return noted;
+  GRAPEVINE_TRY(is_member ? NoteIfRemovedSince(place, is_over) : Result<void>());
   SetUpdate update(store_, job_.chain, place, place, committed.set(), record);
-  if (auto offered = OfferWaiting(update, place, is_over); !offered) return std::unexpected(offered.error());
+  GRAPEVINE_TRY(OfferWaiting(update, place, is_over));
   if (is_member && !pushed.empty()) update.Offer(pushed);
-  const auto outcome = update.Finish(is_member && !is_over);
-  if (!outcome) return std::unexpected(outcome.error());
-  if (*outcome == SetUpdate::Outcome::kNewlyMissing)
+  GRAPEVINE_ASSIGN(const auto& outcome, update.Finish(is_member && !is_over));
+  if (outcome == SetUpdate::Outcome::kNewlyMissing)
     job_.gathered.missing.push_back(DescribeMissing(place, record, *rights));
   return {};
 }
@@ -409,12 +390,11 @@ Result<bool> BlockStep::UsePushed(const PushedSet& set) {
   std::set<SetPlace> places;
   bool has_current_value = false;
   for (const WrittenValue& write : WrittenValuesOf(set.rwset)) {
-    const auto key = job_.chain.Get(hashed, crypto::Sha256(write.key).view());
-    if (!key) return std::unexpected(key.error());
-    if (!*key || (*key)->value != crypto::Sha256(write.value).view()) continue;
+    GRAPEVINE_ASSIGN(const auto& key, job_.chain.Get(hashed, crypto::Sha256(write.key).view()));
+    if (!key || key->value != crypto::Sha256(write.value).view()) continue;
     has_current_value = true;
-    const state::Version& version = (*key)->version;
-    if (!(*key)->metadata.empty() || version.block >= job_.chain.first_block()) continue;
+    const state::Version& version = key->version;
+    if (!key->metadata.empty() || version.block >= job_.chain.first_block()) continue;
     places.insert({version.block, version.transaction, set.name.chaincode, set.name.collection});
   }
   if (places.empty()) return !has_current_value;
@@ -426,20 +406,18 @@ Result<bool> BlockStep::UsePushed(const PushedSet& set) {
 Result<void> BlockStep::UsePushedBeforeSnapshot() {
   std::set<SetName> used;
   auto read = job_.pushed.reader().ForEach([&](const PushedSet& set) -> Result<void> {
-    const auto is_committed = job_.chain.HasTransaction(set.name.tx_id);
-    if (!is_committed) return std::unexpected(is_committed.error());
+    GRAPEVINE_ASSIGN(const auto& is_committed, job_.chain.HasTransaction(set.name.tx_id));
     const auto location = job_.chain.FindTransaction(set.name.tx_id);
     if (!location && location.error().code != ErrorCode::kNotFound) return std::unexpected(location.error());
-    if (!*is_committed || (location && location->block >= job_.chain.first_block())) return {};
-    const auto is_used = UsePushed(set);
-    if (!is_used) return std::unexpected(is_used.error());
-    if (*is_used) used.insert(set.name);
+    if (!is_committed || (location && location->block >= job_.chain.first_block())) return {};
+    GRAPEVINE_ASSIGN(const auto& is_used, UsePushed(set));
+    if (is_used) used.insert(set.name);
     return {};
   });
   if (!read) return read;
   for (const SetName& name : used) {
     base::IndexBatch removal;
-    if (auto taken = job_.pushed.Take(name, {}, removal); !taken) return std::unexpected(taken.error());
+    GRAPEVINE_TRY(job_.pushed.Take(name, {}, removal));
     store_.Erase(std::move(removal), 0);
   }
   return store_.Write();
@@ -448,19 +426,17 @@ Result<void> BlockStep::UsePushedBeforeSnapshot() {
 // ---- Copies from other peers
 
 Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rwset) {
-  auto missing = store_.FindMissing(place);
-  if (!missing) return std::unexpected(missing.error());
-  if (!*missing) return Receipt::kWhole;
-  MissingRecord& record = **missing;
+  GRAPEVINE_ASSIGN(auto&& missing, store_.FindMissing(place));
+  if (!missing) return Receipt::kWhole;
+  MissingRecord& record = *missing;
   const auto take = [&](const CommittedSet& set, const SetPlace& origin) -> Result<Receipt> {
-    if (auto written = store_.Write(); !written) return std::unexpected(written.error());
+    GRAPEVINE_TRY(store_.Write());
     SetUpdate update(store_, job_.chain, place, origin, set, record);
-    if (auto loaded = OfferWaiting(update, place, false); !loaded) return std::unexpected(loaded.error());
+    GRAPEVINE_TRY(OfferWaiting(update, place, false));
     const bool is_wrong = update.Offer(rwset).is_wrong;
     update.NoteClaimedPolicies(rwset);
-    const auto outcome = update.Finish(/*is_wanted=*/true);
-    if (!outcome) return std::unexpected(outcome.error());
-    if (*outcome == SetUpdate::Outcome::kWhole) return Receipt::kWhole;
+    GRAPEVINE_ASSIGN(const auto& outcome, update.Finish(/*is_wanted=*/true));
+    if (outcome == SetUpdate::Outcome::kWhole) return Receipt::kWhole;
     return is_wrong ? Receipt::kWrong : Receipt::kPartial;
   };
   if (place.block < job_.chain.first_block()) return take(SetOfSnapshot(record).set(), place);
@@ -471,19 +447,16 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
     return held ? Result<Receipt>(Receipt::kWhole) : std::unexpected(held.error());
   }
   if (place.block >= job_.chain.height()) return Receipt::kPartial;  // The world state is being rebuilt.
-  const auto set = FindInBlock(place);
-  if (!set) return std::unexpected(set.error());
-  if (!*set) return Receipt::kWrong;
+  GRAPEVINE_ASSIGN(const auto& set, FindInBlock(place));
+  if (!set) return Receipt::kWrong;
   const auto origin = FindOrigin(job_.chain, *job_.received_block, place);
-  return origin ? take(**set, *origin) : std::unexpected(origin.error());
+  return origin ? take(*set, *origin) : std::unexpected(origin.error());
 }
 
 Result<std::optional<CommittedSet>> BlockStep::FindInBlock(const SetPlace& place) {
   std::optional<validation::ParsedBlock>& block = job_.received_block;
   if (!block || block->number() != place.block) {
-    auto read = ReadParsed(job_.chain, place.block);
-    if (!read) return std::unexpected(read.error());
-    block = std::move(*read);
+    GRAPEVINE_ASSIGN(block, ReadParsed(job_.chain, place.block));
   }
   if (place.transaction >= block->transactions.size()) return std::nullopt;
   for (CommittedSet& set : FindCommittedSets(block->transactions[place.transaction])) {
@@ -495,16 +468,14 @@ Result<std::optional<CommittedSet>> BlockStep::FindInBlock(const SetPlace& place
 // A snapshot cannot prove the place, so a peer could claim many places for a value. Only the first one is stored.
 Result<void> BlockStep::ReceiveValues(const SetPlace& asked, const SetPlace& place, ByteView rwset) {
   if (CollectionOf(place) != CollectionOf(asked) || place >= asked || place.block >= job_.chain.height()) return {};
-  if (auto written = store_.Write(); !written) return written;
+  GRAPEVINE_TRY(store_.Write());
   ValueFinder values(store_, CollectionOf(place));
   std::set<std::string, std::less<>> lacking;
   for (std::string& hash : WrittenKeyHashes(rwset)) {
-    const auto key = job_.chain.KeyOf(place.chaincode, place.collection, hash);
-    if (!key) return std::unexpected(key.error());
-    if (!*key) continue;
-    const auto held = values.Find(**key, {(*key)->block, (*key)->transaction});
-    if (!held) return std::unexpected(held.error());
-    if (!*held) lacking.insert(std::move(hash));
+    GRAPEVINE_ASSIGN(const auto& key, job_.chain.KeyOf(place.chaincode, place.collection, hash));
+    if (!key) continue;
+    GRAPEVINE_ASSIGN(const auto& held, values.Find(*key, {key->block, key->transaction}));
+    if (!held) lacking.insert(std::move(hash));
   }
   if (lacking.empty()) return {};
   const std::string part = WithoutKeys(rwset, [&](ByteView hash) { return !lacking.contains(hash); });
@@ -516,16 +487,14 @@ Result<void> BlockStep::ReceiveValues(const SetPlace& asked, const SetPlace& pla
 // Takes values from an expired set. The next expiry removes those that no policy has renewed.
 Result<void> BlockStep::TakeRenewed(const SetPlace& place, ByteView rwset) {
   const auto rights = job_.rights.Find(CollectionOf(place), place.block);
-  const auto set = rights ? FindInBlock(place) : std::unexpected(rights.error());
-  if (!set) return std::unexpected(set.error());
-  if (!*set) return {};
-  const auto origin = FindOrigin(job_.chain, *job_.received_block, place);
-  if (!origin) return std::unexpected(origin.error());
+  GRAPEVINE_ASSIGN(const auto& set, rights ? FindInBlock(place) : std::unexpected(rights.error()));
+  if (!set) return {};
+  GRAPEVINE_ASSIGN(const auto& origin, FindOrigin(job_.chain, *job_.received_block, place));
   MissingRecord record;
-  record.facts = {.key_hashes = (*set)->key_hashes, .expires_with = rights->ExpiresWith(origin->block)};
+  record.facts = {.key_hashes = set->key_hashes, .expires_with = rights->ExpiresWith(origin.block)};
   if (!store_.IsOver(record.facts) || !rights->IsMember(job_.organization)) return {};
-  SetUpdate update(store_, job_.chain, place, *origin, **set, record);
-  if (auto loaded = update.Load(); !loaded) return std::unexpected(loaded.error());
+  SetUpdate update(store_, job_.chain, place, origin, *set, record);
+  GRAPEVINE_TRY(update.Load());
   update.Offer(rwset);
   const auto outcome = update.Finish(/*is_wanted=*/false);
   return outcome ? Result<void>() : std::unexpected(outcome.error());

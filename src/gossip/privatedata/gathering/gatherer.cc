@@ -44,13 +44,11 @@ Result<void> UnlessBlockIsDamaged(const base::Error& error) {
 Result<std::uint64_t> ReadTakenOverHeight(const ledger::BlockReader& blocks) {
   auto trusted = follower::ReadTrustedHeight(blocks);
   if (!trusted || *trusted == 0) return trusted;  // A ledger that was joined again lacks the Fabric peer's values.
-  const auto note = blocks.ReadNote(follower::kContinuedBlocksNote);
-  if (!note) return std::unexpected(note.error());
-  const std::uint64_t continued = base::ParseNumber<std::uint64_t>(*note).value_or(0);
+  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(follower::kContinuedBlocksNote));
+  const std::uint64_t continued = base::ParseNumber<std::uint64_t>(note).value_or(0);
   if (continued <= *trusted) return trusted;
-  const auto last = blocks.index().FindEntry(continued - 1);
-  if (!last) return std::unexpected(last.error());
-  return *last ? continued : *trusted;
+  GRAPEVINE_ASSIGN(const auto& last, blocks.index().FindEntry(continued - 1));
+  return last ? continued : *trusted;
 }
 
 Result<std::vector<MissingSet>> DescribeAllMissing(
@@ -59,9 +57,8 @@ Result<std::vector<MissingSet>> DescribeAllMissing(
   RightsFinder finder(chain);
   std::vector<MissingSet> sets;
   for (const auto& [place, record] : *records) {
-    const auto rights = finder.Find({place.chaincode, place.collection}, place.block);
-    if (!rights) return std::unexpected(rights.error());
-    sets.push_back(DescribeMissing(place, record, *rights));
+    GRAPEVINE_ASSIGN(const auto& rights, finder.Find({place.chaincode, place.collection}, place.block));
+    sets.push_back(DescribeMissing(place, record, rights));
   }
   return sets;
 }
@@ -133,11 +130,10 @@ std::uint64_t Gatherer::waiting_from() const {
 }
 
 Result<bool> Gatherer::NoticeLoss(follower::JudgedState& chain, std::uint64_t noted, base::WallTime now) {
-  if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
-  const auto damage = store_.DamageMark();
-  if (!damage) return std::unexpected(damage.error());
+  GRAPEVINE_TRY(store_.Load());
+  GRAPEVINE_ASSIGN(const auto& damage, store_.DamageMark());
   const std::optional<GatherProgress> known = store_.progress();
-  const bool is_damaged = *damage != (known ? known->damage : std::string());
+  const bool is_damaged = damage != (known ? known->damage : std::string());
   const bool is_behind = noted > (known ? std::max(known->next, known->lost_to) : 0);
   if (!is_damaged && !is_behind) return true;
   const std::uint64_t height = chain.height();
@@ -149,9 +145,9 @@ Result<bool> Gatherer::NoticeLoss(follower::JudgedState& chain, std::uint64_t no
     if (progress.lost_to == 0) progress.lost_since = std::chrono::floor<std::chrono::seconds>(now);
     // The progress may have been lost with the values, and the note lags.
     progress.lost_to = std::max({progress.next, noted, height});
-    if (auto forgotten = store_.ForgetAcceptedLosses(); !forgotten) return std::unexpected(forgotten.error());
+    GRAPEVINE_TRY(store_.ForgetAcceptedLosses());
   }
-  const auto done = is_damaged ? Mend(chain, std::move(progress), *damage) : store_.WriteProgress(progress);
+  const auto done = is_damaged ? Mend(chain, std::move(progress), damage) : store_.WriteProgress(progress);
   return done ? Result<bool>(true) : std::unexpected(done.error());
 }
 
@@ -160,14 +156,13 @@ Result<void> Gatherer::Mend(follower::JudgedState& chain, GatherProgress progres
   progress.damage = damage;
   progress.Revisit(0);
   passes_->binding.Reload();
-  if (auto kept = pushed_.KeepBareContent(chain.height()); !kept) return kept;
-  if (auto mended = pushed_.Mend(); !mended) return mended;
+  GRAPEVINE_TRY(pushed_.KeepBareContent(chain.height()));
+  GRAPEVINE_TRY(pushed_.Mend());
   RightsFinder finder(chain);
   return store_.Mend(
       [&](const SetPlace& place) -> Result<std::uint64_t> {
-        const auto rights = finder.Find({place.chaincode, place.collection}, place.block);
-        if (!rights) return std::unexpected(rights.error());
-        return rights->ExpiresWith(place.block);
+        GRAPEVINE_ASSIGN(const auto& rights, finder.Find({place.chaincode, place.collection}, place.block));
+        return rights.ExpiresWith(place.block);
       },
       progress);
 }
@@ -184,41 +179,37 @@ Result<void> Gatherer::EndLoss(bool is_in_vain) {
 }
 
 Result<Gathered> Gatherer::Gather(follower::JudgedState& chain, base::WallTime now) {
-  if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(store_.Load());
   const std::uint64_t height = chain.height();
   if (height == 0) return Gathered();
-  const auto is_confirmed = Confirm(chain);
-  if (!is_confirmed) return std::unexpected(is_confirmed.error());
-  if (!*is_confirmed) return Gathered{.missing = {}, .more = true};
+  GRAPEVINE_ASSIGN(const auto& is_confirmed, Confirm(chain));
+  if (!is_confirmed) return Gathered{.missing = {}, .more = true};
   if (!store_.progress()) {
     // Readers take the blocks below `next` for complete, so no imported set may still wait there.
-    const auto imported = ImportedSets(index_, channel_).FindBlock(chain.first_block());
-    if (!imported) return std::unexpected(imported.error());
-    const std::uint64_t next = std::min(height, imported->value_or(height));
+    GRAPEVINE_ASSIGN(const auto& imported, ImportedSets(index_, channel_).FindBlock(chain.first_block()));
+    const std::uint64_t next = std::min(height, imported.value_or(height));
     store_.SetProgress({.next = next, .older = 0, .older_end = next});
   }
-  const auto has_own_ledger = passes_->binding.CompareLedgers(chain);
-  if (!has_own_ledger) return std::unexpected(has_own_ledger.error());
-  if (*has_own_ledger) passes_->earlier_from = 0;
+  GRAPEVINE_ASSIGN(const auto& has_own_ledger, passes_->binding.CompareLedgers(chain));
+  if (has_own_ledger) passes_->earlier_from = 0;
   GatherJob job = NewJob(chain, now);
   // A comparison has work before the older blocks, and after them.
   for (const auto pass : {&Gatherer::LookAtNewBlocks, &Gatherer::LookAtSnapshot, &Gatherer::ContinueComparison,
                           &Gatherer::LookAtOlderBlocks, &Gatherer::ContinueComparison, &Gatherer::UsePassedImports,
                           &Gatherer::UseEarlierSets}) {
-    if (auto done = (this->*pass)(job); !done) return std::unexpected(done.error());
+    GRAPEVINE_TRY((this->*pass)(job));
   }
-  const auto more_expire = ExpireSets(store_, chain, job.rights, store_.progress()->next, limits_.max_purged);
-  if (!more_expire) return std::unexpected(more_expire.error());
-  job.gathered.more = job.gathered.more || *more_expire;
+  GRAPEVINE_ASSIGN(const auto& more_expire,
+                   ExpireSets(store_, chain, job.rights, store_.progress()->next, limits_.max_purged));
+  job.gathered.more = job.gathered.more || more_expire;
   return std::move(job.gathered);
 }
 
 Result<void> Gatherer::NoticeTakeOver() {
   if (!passes_->blocks || passes_->trusted_height) return {};
-  const auto height = ReadTakenOverHeight(*passes_->blocks);
-  if (!height) return std::unexpected(height.error());
-  auto forgotten = *height > 0 ? store_.ForgetTakeOverAcceptances(*height) : Result<void>();
-  if (forgotten) passes_->trusted_height = *height;
+  GRAPEVINE_ASSIGN(const auto& height, ReadTakenOverHeight(*passes_->blocks));
+  auto forgotten = height > 0 ? store_.ForgetTakeOverAcceptances(height) : Result<void>();
+  if (forgotten) passes_->trusted_height = height;
   return forgotten;
 }
 
@@ -227,12 +218,12 @@ Result<void> Gatherer::LookAtNewBlocks(GatherJob& job) {
   const std::uint64_t left = job.chain.height() - std::min(job.chain.height(), progress.next);
   const std::uint64_t end =
       progress.next + std::min<std::uint64_t>(left, IsRestoringSnapshot() ? 0 : limits_.max_gathered_blocks);
-  if (auto read = NoticeTakeOver(); !read) return read;
+  GRAPEVINE_TRY(NoticeTakeOver());
   job.trusted_height = passes_->trusted_height.value_or(0);
-  if (auto marked = job.binding.Mark(job.chain, end, progress); !marked) return marked;
+  GRAPEVINE_TRY(job.binding.Mark(job.chain, end, progress));
   for (store_.SetProgress(progress); progress.next < end; store_.SetProgress(progress)) {
     BlockStep step(job);
-    if (auto looked = step.Look(progress.next); !looked) return looked;
+    GRAPEVINE_TRY(step.Look(progress.next));
     ++job.gathered.blocks;
     ++progress.next;
     if (step.is_admitted()) progress.Revisit(0);
@@ -248,12 +239,11 @@ Result<void> Gatherer::LookAtSnapshot(GatherJob& job) {
   if (progress.older >= end) return {};
   if (progress.snapshot_key != kKeysCopied) {
     if (progress.snapshot_key != kCopyingKeys) job.snapshot.Restart();
-    const auto more = job.snapshot.CopyPart(store_, job.chain, job.rights, limits_.max_snapshot_keys);
-    if (!more) return std::unexpected(more.error());
-    progress.snapshot_key = *more ? kCopyingKeys : kKeysCopied;
+    GRAPEVINE_ASSIGN(const auto& more, job.snapshot.CopyPart(store_, job.chain, job.rights, limits_.max_snapshot_keys));
+    progress.snapshot_key = more ? kCopyingKeys : kKeysCopied;
     progress.older = 0;
     store_.SetProgress(progress);
-    if (auto written = store_.Write(); !written) return written;
+    GRAPEVINE_TRY(store_.Write());
   }
   for (std::size_t keys = 0; progress.snapshot_key == kKeysCopied && keys < limits_.max_snapshot_keys;) {
     const auto proved = job.snapshot.FindBlock(progress.older);
@@ -262,11 +252,11 @@ Result<void> Gatherer::LookAtSnapshot(GatherJob& job) {
     if (!hidden) return std::unexpected(hidden.error());
     const std::uint64_t block = std::min({proved->value_or(end), hidden->value_or(end), end});
     BlockStep step(job);
-    if (auto looked = block < end ? step.Look(block) : Result<void>(); !looked) return looked;
+    GRAPEVINE_TRY(block < end ? step.Look(block) : Result<void>());
     keys += step.snapshot_keys();
     progress.older = std::min(block + 1, end);
     if (progress.older == end) {
-      if (auto used = BlockStep(job).UsePushedBeforeSnapshot(); !used) return used;
+      GRAPEVINE_TRY(BlockStep(job).UsePushedBeforeSnapshot());
       progress.snapshot_key.clear();
     }
     store_.SetProgress(progress);
@@ -314,19 +304,16 @@ Result<void> Gatherer::UseEarlierSets(GatherJob& job) {
   if (progress.older < std::min(job.chain.first_block(), progress.older_end)) return {};
   std::optional<std::uint64_t>& from = passes_->earlier_from;
   for (std::size_t sets = 0; from && sets < limits_.max_snapshot_keys;) {
-    const auto block = job.binding.earlier().FindBlock(*from);
-    if (!block) return std::unexpected(block.error());
+    GRAPEVINE_ASSIGN(const auto& block, job.binding.earlier().FindBlock(*from));
     from.reset();
-    if (block->value_or(UINT64_MAX) >= job.chain.first_block()) break;
+    if (block.value_or(UINT64_MAX) >= job.chain.first_block()) break;
     BlockStep step(job);
-    if (auto looked = step.Look(**block); !looked) return looked;
+    GRAPEVINE_TRY(step.Look(*block));
     sets += step.snapshot_keys();
-    from = **block + 1;
+    from = *block + 1;
   }
-  const auto has_foreign =
-      from || progress.older < progress.older_end ? false : job.binding.ForgetPassedLedgers(store_);
-  if (!has_foreign) return std::unexpected(has_foreign.error());
-  job.gathered.has_foreign_sets = *has_foreign;
+  GRAPEVINE_ASSIGN(job.gathered.has_foreign_sets,
+                   from || progress.older < progress.older_end ? false : job.binding.ForgetPassedLedgers(store_));
   job.gathered.more = job.gathered.more || from;
   return {};
 }
@@ -335,57 +322,52 @@ Result<std::optional<std::uint64_t>> Gatherer::FindPassedImport(std::uint64_t he
   const GatherProgress& progress = *store_.progress();
   const std::uint64_t end = std::min(progress.next, height);
   if (imported_from_ >= end) return std::nullopt;
-  auto block = ImportedSets(index_, channel_).FindBlock(imported_from_);
-  if (!block) return block;
-  imported_from_ = block->value_or(std::numeric_limits<std::uint64_t>::max());
+  GRAPEVINE_ASSIGN(auto&& block, ImportedSets(index_, channel_).FindBlock(imported_from_));
+  imported_from_ = block.value_or(std::numeric_limits<std::uint64_t>::max());
   const bool is_ahead =
       imported_from_ >= end || (imported_from_ >= progress.older && imported_from_ < progress.older_end);
-  return is_ahead ? std::nullopt : *block;
+  return is_ahead ? std::nullopt : block;
 }
 
 // Such sets were missing here when they were imported, or their blocks are from before the ledger's snapshot.
 Result<void> Gatherer::UsePassedImports(GatherJob& job) {
   for (std::size_t used = 0; used < limits_.max_gathered_blocks; ++used) {
-    const auto block = FindPassedImport(job.chain.height());
-    if (!block) return std::unexpected(block.error());
-    if (!*block) return {};
-    if (auto looked = BlockStep(job).Look(**block); !looked) return looked;
+    GRAPEVINE_ASSIGN(const auto& block, FindPassedImport(job.chain.height()));
+    if (!block) return {};
+    GRAPEVINE_TRY(BlockStep(job).Look(*block));
   }
   job.gathered.more = true;
   return {};
 }
 
 Result<Gathered> Gatherer::LookAgain(follower::JudgedState& chain, const std::string& tx_id, base::WallTime now) {
-  if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(store_.Load());
   const auto committed = chain.FindTransaction(tx_id);
   if (!committed && committed.error().code != ErrorCode::kNotFound) return std::unexpected(committed.error());
   if (!committed || !store_.progress() || committed->block >= store_.progress()->next) return Gathered();
   if (committed->block < chain.first_block()) return Gathered();
   GatherJob job = NewJob(chain, now);
-  if (auto looked = BlockStep(job).Look(committed->block); !looked) return std::unexpected(looked.error());
+  GRAPEVINE_TRY(BlockStep(job).Look(committed->block));
   return std::move(job.gathered);
 }
 
 Result<std::vector<bool>> Gatherer::Complete(follower::JudgedState& chain, std::span<const ReceivedSet> sets) {
-  if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(store_.Load());
   GatherJob job = NewJob(chain, {});
   std::vector<bool> right;
   partial_.clear();
   std::set<SetPlace> places;
   for (const ReceivedSet& set : sets) {
     // A second copy of a set must find the first one.
-    const auto written = places.insert(set.wanted.place).second ? Result<void>() : store_.Write();
-    if (!written) return std::unexpected(written.error());
+    GRAPEVINE_TRY(places.insert(set.wanted.place).second ? Result<void>() : store_.Write());
     for (const wire::PrivateDataElement& older : set.older) {
-      const auto taken = BlockStep(job).ReceiveValues(set.wanted.place, PlaceOf(older.digest), older.rwsets[0]);
-      if (!taken) return std::unexpected(taken.error());
+      GRAPEVINE_TRY(BlockStep(job).ReceiveValues(set.wanted.place, PlaceOf(older.digest), older.rwsets[0]));
     }
-    const auto receipt = BlockStep(job).Receive(set.wanted.place, set.rwset);
-    if (!receipt) return std::unexpected(receipt.error());
-    right.push_back(*receipt == BlockStep::Receipt::kWhole);
-    if (*receipt == BlockStep::Receipt::kPartial) partial_.push_back(set.wanted.place);
+    GRAPEVINE_ASSIGN(const auto& receipt, BlockStep(job).Receive(set.wanted.place, set.rwset));
+    right.push_back(receipt == BlockStep::Receipt::kWhole);
+    if (receipt == BlockStep::Receipt::kPartial) partial_.push_back(set.wanted.place);
   }
-  if (auto written = sets.empty() ? Result<void>() : store_.Write(); !written) return std::unexpected(written.error());
+  GRAPEVINE_TRY(sets.empty() ? Result<void>() : store_.Write());
   return right;
 }
 

@@ -15,10 +15,9 @@ Result<std::string> LedgerBinding::HashOf(follower::JudgedState& chain, std::uin
     const follower::SnapshotInfo* const snapshot = chain.beginning();
     return snapshot != nullptr && snapshot->last_block == number ? snapshot->last_block_hash : "";
   }
-  const auto entry = blocks_ ? blocks_->index().FindEntry(number) : std::nullopt;
-  if (!entry) return std::unexpected(entry.error());
-  if (*entry && !(*entry)->header_hash.empty()) return (*entry)->header_hash;
-  const auto bytes = *entry ? blocks_->Read(number) : chain.Read(number);
+  GRAPEVINE_ASSIGN(const auto& entry, blocks_ ? blocks_->index().FindEntry(number) : std::nullopt);
+  if (entry && !entry->header_hash.empty()) return entry->header_hash;
+  const auto bytes = entry ? blocks_->Read(number) : chain.Read(number);
   const auto block = bytes ? msp::ParseBlock(*bytes) : std::unexpected(bytes.error());
   if (block) return block->header.Hash().ToString();
   if (bytes || block.error().code == ErrorCode::kCorrupt || block.error().code == ErrorCode::kNotFound) return "";
@@ -28,27 +27,24 @@ Result<std::string> LedgerBinding::HashOf(follower::JudgedState& chain, std::uin
 // Returns whether the ledger has so many blocks, validated or not.
 Result<bool> LedgerBinding::Reaches(const follower::JudgedState& chain, std::uint64_t height) const {
   if (chain.height() >= height || !blocks_) return true;
-  const auto files = blocks_->index().FilesInfo();
-  if (!files) return std::unexpected(files.error());
-  return *files && !(*files)->no_blocks && (*files)->last_block + 1 >= height;
+  GRAPEVINE_ASSIGN(const auto& files, blocks_->index().FilesInfo());
+  return files && !files->no_blocks && files->last_block + 1 >= height;
 }
 
 Result<bool> LedgerBinding::HasMarkedBlock(follower::JudgedState& chain, const GatherProgress& progress) const {
   auto reaches = Reaches(chain, std::max(progress.next, progress.marked_block + 1));
   if (!reaches || !*reaches || progress.marked_hash.empty()) return reaches;
-  const auto hash = HashOf(chain, progress.marked_block);
-  if (!hash) return std::unexpected(hash.error());
-  return hash->empty() || *hash == progress.marked_hash;
+  GRAPEVINE_ASSIGN(const auto& hash, HashOf(chain, progress.marked_block));
+  return hash.empty() || hash == progress.marked_hash;
 }
 
 Result<void> LedgerBinding::Mark(follower::JudgedState& chain, std::uint64_t end, GatherProgress& progress) const {
   progress.first_block = chain.first_block();
   if (end == 0 || (end <= progress.marked_block + 1 && !progress.marked_hash.empty())) return {};
-  auto hash = HashOf(chain, end - 1);
-  if (!hash) return std::unexpected(hash.error());
-  if (hash->empty()) return {};
+  GRAPEVINE_ASSIGN(auto&& hash, HashOf(chain, end - 1));
+  if (hash.empty()) return {};
   progress.marked_block = end - 1;
-  progress.marked_hash = std::move(*hash);
+  progress.marked_hash = std::move(hash);
   return {};
 }
 
@@ -69,20 +65,18 @@ Result<bool> LedgerBinding::Adopt(CommittedStore& store, follower::JudgedState& 
 
 Result<void> LedgerBinding::BeginSettingAside(CommittedStore& store) const {
   const GatherProgress progress = *store.progress();
-  auto samples = store.ListSamples(UINT64_MAX);
-  if (!samples) return std::unexpected(samples.error());
+  GRAPEVINE_ASSIGN(auto&& samples, store.ListSamples(UINT64_MAX));
   EarlierLedger earlier{.height = std::max(progress.next, progress.marked_block + 1),
                         .purged_to = progress.is_searching() ? progress.older : progress.next,
-                        .transactions = std::move(*samples)};
+                        .transactions = std::move(samples)};
   if (progress.first_block && earlier.height == progress.marked_block + 1) earlier.last_hash = progress.marked_hash;
-  auto id = earlier_.AddLedger(earlier, store.batch());
-  if (!id) return std::unexpected(id.error());
+  GRAPEVINE_ASSIGN(auto&& id, earlier_.AddLedger(earlier, store.batch()));
   // The note of the store's height would make the new beginning look like a loss.
-  if (auto noted = blocks_ ? blocks_->WriteNote(kStoreHeightNote, "0\n") : Result<void>(); !noted) return noted;
+  GRAPEVINE_TRY(blocks_ ? blocks_->WriteNote(kStoreHeightNote, "0\n") : Result<void>());
   // The next Load asks for the erasure of this range, and of the indexes, whose entries have private keys.
   store.LeaveGarbage(0);
   store.LeaveGarbage(earlier.height);
-  store.SetProgress({.damage = progress.damage, .set_aside_as = std::move(*id)});
+  store.SetProgress({.damage = progress.damage, .set_aside_as = std::move(id)});
   return store.Sync();
 }
 
@@ -104,7 +98,7 @@ Result<bool> LedgerBinding::SetAside(CommittedStore& store, follower::JudgedStat
 }
 
 Result<bool> LedgerBinding::Confirm(CommittedStore& store, follower::JudgedState& chain) {
-  if (auto loaded = store.Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(store.Load());
   const std::optional<GatherProgress>& progress = store.progress();
   if (progress && progress->first_block.value_or(chain.first_block()) != chain.first_block()) is_confirmed_ = false;
   if (is_confirmed_ && is_loaded_) return true;
@@ -113,18 +107,17 @@ Result<bool> LedgerBinding::Confirm(CommittedStore& store, follower::JudgedState
     if (fits && *fits)
       fits = progress->first_block ? progress->first_block == chain.first_block() : Adopt(store, chain);
     if (!fits) return fits;
-    if (auto begun = *fits ? Result<void>() : BeginSettingAside(store); !begun) return std::unexpected(begun.error());
+    GRAPEVINE_TRY(*fits ? Result<void>() : BeginSettingAside(store));
   }
   if (progress && !progress->set_aside_as.empty()) {
     if (auto is_done = SetAside(store, chain); !is_done || !*is_done) return is_done;
   }
   is_confirmed_ = true;
   const auto block = earlier_.FindBlock(0);
-  auto ledgers = block ? earlier_.ReadLedgers() : std::unexpected(block.error());
-  if (!ledgers) return std::unexpected(ledgers.error());
+  GRAPEVINE_ASSIGN(auto&& ledgers, block ? earlier_.ReadLedgers() : std::unexpected(block.error()));
   has_earlier_sets_ = block->has_value();
   ledgers_.clear();
-  for (auto& [id, ledger] : *ledgers) ledgers_.emplace(id, Known{.ledger = std::move(ledger)});
+  for (auto& [id, ledger] : ledgers) ledgers_.emplace(id, Known{.ledger = std::move(ledger)});
   is_loaded_ = true;
   return true;
 }
@@ -136,14 +129,13 @@ void LedgerBinding::Reload() {
 
 // A snapshot that is later than the ledger's last block has no hash of that block, but has its transactions.
 Result<bool> LedgerBinding::IsPartOf(follower::JudgedState& chain, EarlierLedger& ledger) const {
-  const auto hash = ledger.last_hash.empty() ? Result<std::string>() : HashOf(chain, ledger.height - 1);
-  if (!hash) return std::unexpected(hash.error());
-  if (!hash->empty()) return *hash == ledger.last_hash;
+  GRAPEVINE_ASSIGN(const auto& hash,
+                   ledger.last_hash.empty() ? Result<std::string>() : HashOf(chain, ledger.height - 1));
+  if (!hash.empty()) return hash == ledger.last_hash;
   bool has_all = !ledger.transactions.empty();
   for (const std::string& id : ledger.transactions) {
-    auto has = chain.HasTransaction(id);
-    if (!has) return has;
-    has_all = has_all && *has;
+    GRAPEVINE_ASSIGN(auto&& has, chain.HasTransaction(id));
+    has_all = has_all && has;
   }
   if (has_all || chain.first_block() == 0 || chain.beginning() != nullptr) return has_all;
   // The chain of an embedding program need not describe its snapshot. Its sets are then used as they are.
@@ -155,10 +147,9 @@ Result<bool> LedgerBinding::CompareLedgers(follower::JudgedState& chain) {
   bool has_found = false;
   for (auto& [id, known] : ledgers_) {
     if (known.relation != Relation::kUnknown || !chain.is_open() || chain.height() < known.ledger.height) continue;
-    auto is_own = IsPartOf(chain, known.ledger);
-    if (!is_own) return is_own;
-    known.relation = *is_own ? Relation::kOwn : Relation::kForeign;
-    has_found = has_found || *is_own;
+    GRAPEVINE_ASSIGN(auto&& is_own, IsPartOf(chain, known.ledger));
+    known.relation = is_own ? Relation::kOwn : Relation::kForeign;
+    has_found = has_found || is_own;
   }
   return has_found;
 }
@@ -180,9 +171,8 @@ Result<bool> LedgerBinding::ForgetPassedLedgers(CommittedStore& store) {
       ++at;
       continue;
     }
-    const auto block = earlier_.FindBlock(0);
-    if (!block) return std::unexpected(block.error());
-    has_earlier_sets_ = block->has_value();
+    GRAPEVINE_ASSIGN(const auto& block, earlier_.FindBlock(0));
+    has_earlier_sets_ = block.has_value();
     // Another chain's record stays on the disk with its sets, because the peer may join that chain again.
     if (at->second.relation == Relation::kOwn || !has_earlier_sets_) {
       earlier_.RemoveLedger(at->first, store.batch());

@@ -15,14 +15,13 @@ const follower::JudgedState& RenewedValues::state() {
 base::Result<SetFacts> RenewedValues::Find(const SetPlace& place, base::ByteView rwset) {
   SetFacts renewed;
   for (const WrittenValue& write : WrittenValuesOf(rwset)) {
-    const auto found = state().KeyOf(place.chaincode, place.collection, crypto::Sha256(write.key).view());
-    if (!found) return std::unexpected(found.error());
-    if (!*found || (*found)->value_hash != crypto::Sha256(write.value).view()) continue;
-    const follower::HashedKey& key = **found;
+    GRAPEVINE_ASSIGN(const auto& found,
+                     state().KeyOf(place.chaincode, place.collection, crypto::Sha256(write.key).view()));
+    if (!found || found->value_hash != crypto::Sha256(write.value).view()) continue;
+    const follower::HashedKey& key = *found;
     if (WrittenAt({key.block, key.transaction, place.chaincode, place.collection}).contains(key.key_hash)) continue;
-    const auto rights = rights_.Find({place.chaincode, place.collection}, key.block);
-    if (!rights) return std::unexpected(rights.error());
-    const std::uint64_t end = rights->ExpiresWith(key.block);
+    GRAPEVINE_ASSIGN(const auto& rights, rights_.Find({place.chaincode, place.collection}, key.block));
+    const std::uint64_t end = rights.ExpiresWith(key.block);
     renewed.expires_with = renewed.key_hashes.empty() ? end : std::min(renewed.expires_with, end);
     renewed.key_hashes += key.key_hash;
   }

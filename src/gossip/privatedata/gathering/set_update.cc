@@ -15,10 +15,9 @@ using base::Result;
 
 Result<std::string> SetUpdate::Load() {
   auto held = store_.Read(place_);
-  auto missing = held ? store_.FindMissing(place_) : std::unexpected(held.error());
-  if (!missing) return std::unexpected(missing.error());
+  GRAPEVINE_ASSIGN(auto&& missing, held ? store_.FindMissing(place_) : std::unexpected(held.error()));
   held_ = std::move(*held);
-  missing_ = std::move(*missing);
+  missing_ = std::move(missing);
   if (!held_) return "";
   // A snapshot says nothing against the keys that it does not have.
   ComparedSet compared = CompareSet(*held_, committed_, [&](const SetEntry&) { return committed_.hash.empty(); });
@@ -145,9 +144,8 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   if (is_noted && missing_) {
     store_.Note(place_, record_);
   } else if (is_noted) {
-    const auto is_missing = store_.Miss(place_, record_);
-    if (!is_missing) return std::unexpected(is_missing.error());
-    if (!*is_missing) return Outcome::kWhole;
+    GRAPEVINE_ASSIGN(const auto& is_missing, store_.Miss(place_, record_));
+    if (!is_missing) return Outcome::kWhole;
   }
   if (is_held && (has_changed || is_noted)) IndexKeys();
   if (is_whole) return Outcome::kWhole;

@@ -39,15 +39,13 @@ std::vector<std::string> SampleSnapshotIds(const follower::SnapshotSource& snaps
 }  // namespace
 
 Result<void> SnapshotSets::Begin(CommittedStore& store, follower::JudgedState& chain) {
-  const auto names = ListCollections(chain, organization_);
-  if (!names) return std::unexpected(names.error());
-  for (const CollectionName& name : *names) collections_[state::HashedNamespace(name.first, name.second)] = name;
+  GRAPEVINE_ASSIGN(const auto& names, ListCollections(chain, organization_));
+  for (const CollectionName& name : names) collections_[state::HashedNamespace(name.first, name.second)] = name;
   last_key_.clear();
   source_ = Source::kWorldState;
   if (chain.beginning() == nullptr) return {};
-  const auto frozen = chain.Freeze();
-  if (!frozen) return std::unexpected(frozen.error());
-  const follower::OpenState* const open = (*frozen)->frozen_state();
+  GRAPEVINE_ASSIGN(const auto& frozen, chain.Freeze());
+  const follower::OpenState* const open = frozen->frozen_state();
   if (open == nullptr || open->origin == nullptr || !open->origin->beginning_files) return {};
   const follower::SnapshotSource& snapshot = *open->origin->beginning_files;
   store.SampleSnapshot(chain.first_block() - 1, SampleSnapshotIds(snapshot));
@@ -77,14 +75,13 @@ Result<bool> SnapshotSets::ReadFiles(std::size_t max_keys, const CopyKey& copy) 
 Result<bool> SnapshotSets::ReadWorldState(follower::JudgedState& chain, std::size_t max_keys, const CopyKey& copy) {
   for (; !collections_.empty(); collections_.erase(collections_.begin())) {
     const CollectionName& name = collections_.begin()->second;
-    const auto keys = chain.KeysOf(name.first, name.second, std::exchange(last_key_, {}), max_keys);
-    if (!keys) return std::unexpected(keys.error());
-    for (const follower::HashedKey& key : *keys) {
-      if (auto copied = copy(name, key); !copied) return std::unexpected(copied.error());
+    GRAPEVINE_ASSIGN(const auto& keys, chain.KeysOf(name.first, name.second, std::exchange(last_key_, {}), max_keys));
+    for (const follower::HashedKey& key : keys) {
+      GRAPEVINE_TRY(copy(name, key));
     }
-    max_keys -= std::min(max_keys, keys->size());
-    if (max_keys > 0 || keys->empty()) continue;
-    last_key_ = keys->back().key_hash;
+    max_keys -= std::min(max_keys, keys.size());
+    if (max_keys > 0 || keys.empty()) continue;
+    last_key_ = keys.back().key_hash;
     return true;
   }
   return false;
@@ -93,15 +90,14 @@ Result<bool> SnapshotSets::ReadWorldState(follower::JudgedState& chain, std::siz
 Result<bool> SnapshotSets::CopyPart(CommittedStore& store, follower::JudgedState& chain, RightsFinder& rights,
                                     std::size_t max_keys) {
   if (source_ == Source::kNone) {
-    if (auto begun = Begin(store, chain); !begun) return std::unexpected(begun.error());
+    GRAPEVINE_TRY(Begin(store, chain));
   }
   const CopyKey copy = [&](const CollectionName& name, const follower::HashedKey& key) -> Result<void> {
     // A transaction may give any bytes as hashes. No value can match those of another length.
     const bool has_hashes = key.key_hash.size() == kSetHashBytes && key.value_hash.size() == kSetHashBytes;
     if (key.block >= chain.first_block() || !has_hashes) return {};
-    const auto found = rights.Find(name, key.block);
-    if (!found) return std::unexpected(found.error());
-    if (!found->IsMember(organization_)) return {};
+    GRAPEVINE_ASSIGN(const auto& found, rights.Find(name, key.block));
+    if (!found.IsMember(organization_)) return {};
     const SetPlace place{key.block, key.transaction, name.first, name.second};
     store.batch().Put(prefix_ + PlaceKey(place) + key.key_hash, key.value_hash);
     return {};

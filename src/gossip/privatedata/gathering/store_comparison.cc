@@ -24,28 +24,25 @@ Result<void> StoreComparison::ComparePurges(CommittedStore& store, follower::Jud
   GatherProgress progress = *store.progress();
   for (; !unconfirmed_.empty() && max_blocks > 0; --max_blocks, unconfirmed_.erase(unconfirmed_.begin())) {
     auto& [number, left] = *unconfirmed_.begin();
-    const auto block = ReadParsed(chain, number);
-    if (!block) return std::unexpected(block.error());
-    for (const KeyPurge& purge : FindPurges(*block)) left.erase(purge);
+    GRAPEVINE_ASSIGN(const auto& block, ReadParsed(chain, number));
+    for (const KeyPurge& purge : FindPurges(block)) left.erase(purge);
     if (left.empty()) continue;
     for (const KeyPurge& purge : left) {
       // A new block may have purged the key since it was listed.
       SetPlace later = purge.place;
       ++later.transaction;
-      const auto is_replaced = store.WasPurged(later, purge.key_hash);
-      if (!is_replaced) return std::unexpected(is_replaced.error());
-      if (!*is_replaced) store.ForgetPurge(purge);
+      GRAPEVINE_ASSIGN(const auto& is_replaced, store.WasPurged(later, purge.key_hash));
+      if (!is_replaced) store.ForgetPurge(purge);
     }
     progress.Revisit(0);
-    if (auto written = store.WriteProgress(progress); !written) return written;
+    GRAPEVINE_TRY(store.WriteProgress(progress));
   }
   if (!unconfirmed_.empty()) return {};
-  auto purges = store.ListPurges(last_listed_, kMaxListedPurges);
-  if (!purges) return std::unexpected(purges.error());
-  has_compared_purges_ = purges->empty();
+  GRAPEVINE_ASSIGN(auto&& purges, store.ListPurges(last_listed_, kMaxListedPurges));
+  has_compared_purges_ = purges.empty();
   if (has_compared_purges_) return {};
-  last_listed_ = purges->back();
-  for (KeyPurge& purge : *purges) {
+  last_listed_ = purges.back();
+  for (KeyPurge& purge : purges) {
     const std::uint64_t number = purge.place.block;
     if (number >= chain.first_block() && number < progress.next) unconfirmed_[number].insert(std::move(purge));
   }
@@ -64,12 +61,10 @@ Result<void> StoreComparison::Finish(CommittedStore& store, const follower::Judg
 Result<void> StoreComparison::RemoveForeignSamples(CommittedStore& store, const follower::JudgedState& chain) const {
   return WalkKeys(index_, prefix_ + kSampleKind, [&](ByteView slot) -> Result<void> {
     std::string key = prefix_ + kSampleKind + std::string(slot);
-    const auto sample = index_.Get(key);
-    if (!sample) return std::unexpected(sample.error());
-    ByteView id = *sample ? ByteView(**sample) : ByteView();
-    const auto is_own = TakeVersion(id) ? chain.HasTransaction(id) : false;
-    if (!is_own) return std::unexpected(is_own.error());
-    if (!*is_own) store.batch().Delete(std::move(key));
+    GRAPEVINE_ASSIGN(const auto& sample, index_.Get(key));
+    ByteView id = sample ? ByteView(*sample) : ByteView();
+    GRAPEVINE_ASSIGN(const auto& is_own, TakeVersion(id) ? chain.HasTransaction(id) : false);
+    if (!is_own) store.batch().Delete(std::move(key));
     return {};
   });
 }

@@ -25,11 +25,10 @@ constexpr std::size_t kMaxListedMissing = 10'000;
 Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const CommittedReader& store, std::size_t max) {
   std::vector<std::pair<SetPlace, MissingRecord>> listed;
   for (SetPlace after{};;) {
-    auto part = store.ListLaterMissing(after, kMaxListedMissing);
-    if (!part) return part;
-    if (part->empty()) return listed;
-    after = part->back().first;
-    for (auto& [place, record] : *part) {
+    GRAPEVINE_ASSIGN(auto&& part, store.ListLaterMissing(after, kMaxListedMissing));
+    if (part.empty()) return listed;
+    after = part.back().first;
+    for (auto& [place, record] : part) {
       // Beyond its bound, the table of missing sets has only one record for each block.
       const bool has_room = listed.size() <= max || listed.back().first.block != place.block;
       if (record.is_awaited && has_room) listed.emplace_back(std::move(place), std::move(record));
@@ -74,7 +73,7 @@ Result<void> PrivateStore::WriteNote(base::WallTime now) {
   if (is_recent || store.uses().empty() || store.progress()->next <= *noted_) return {};
   noted_at_ = now;
   const std::uint64_t height = store.progress()->next;
-  if (auto synced = store.Sync(); !synced) return synced;
+  GRAPEVINE_TRY(store.Sync());
   const std::string line = std::to_string(height) + "\n";
   if (blocks_.WriteNote(kStoreHeightNote, line + line)) noted_ = height;
   return {};
@@ -82,12 +81,11 @@ Result<void> PrivateStore::WriteNote(base::WallTime now) {
 
 // A repair of the index can bring back removed sets. With a chain the gatherer notices that.
 Result<void> PrivateStore::NoticeDamage() {
-  auto mark = gatherer_.store().DamageMark();
-  if (!mark) return std::unexpected(mark.error());
-  if (damage_mark_ && *damage_mark_ != *mark) {
-    if (auto mended = pushed_.Mend(); !mended) return mended;
+  GRAPEVINE_ASSIGN(auto&& mark, gatherer_.store().DamageMark());
+  if (damage_mark_ && *damage_mark_ != mark) {
+    GRAPEVINE_TRY(pushed_.Mend());
   }
-  damage_mark_ = std::move(*mark);
+  damage_mark_ = std::move(mark);
   return {};
 }
 
@@ -95,19 +93,17 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   CommittedStore& store = gatherer_.store();
   store.SetExactIndex(work.exact);
   if (!gatherer_.is_confirmed() && (work.chain->height() == 0 || !work.chain->is_open())) return {};
-  const auto is_confirmed = gatherer_.Confirm(*work.chain);
-  if (!is_confirmed) return std::unexpected(is_confirmed.error());
-  outcome.gathered.more = !*is_confirmed;
-  if (!*is_confirmed) return {};
-  if (auto continued = store.ContinueRemovedSets(work.removed); !continued) return continued;
+  GRAPEVINE_ASSIGN(const auto& is_confirmed, gatherer_.Confirm(*work.chain));
+  outcome.gathered.more = !is_confirmed;
+  if (!is_confirmed) return {};
+  GRAPEVINE_TRY(store.ContinueRemovedSets(work.removed));
   if (work.removed != nullptr) work.removed->SetOldestReader(work.oldest_reader, work.outage);
   if (!noted_) ReadNote();
-  const auto is_ready = gatherer_.NoticeLoss(*work.chain, *noted_, work.now);
-  if (!is_ready) return std::unexpected(is_ready.error());
-  if (!*is_ready) return {};
-  if (auto noticed = gatherer_.NoticeTakeOver(); !noticed) return noticed;
+  GRAPEVINE_ASSIGN(const auto& is_ready, gatherer_.NoticeLoss(*work.chain, *noted_, work.now));
+  if (!is_ready) return {};
+  GRAPEVINE_TRY(gatherer_.NoticeTakeOver());
   if (work.garbage_is_gone) store.GarbageIsGone();
-  if (auto ended = store.EndWaits(work.overdue); !ended) return ended;
+  GRAPEVINE_TRY(store.EndWaits(work.overdue));
   for (const auto& [collection, end] : work.accepted) {
     Result<void> accepted = store.AcceptLoss(collection, end);
     if (accepted) accepted = store.Sync();
@@ -116,25 +112,18 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   outcome.has_accepted = true;
   Gathered late;  // what the blocks of late pushes say
   for (const PushedSet& set : work.pushed) {
-    auto looked = gatherer_.LookAgain(*work.chain, set.name.tx_id, work.now);
-    if (!looked) return std::unexpected(looked.error());
-    std::ranges::move(looked->missing, std::back_inserter(late.missing));
-    late.wrong += looked->wrong;
+    GRAPEVINE_ASSIGN(auto&& looked, gatherer_.LookAgain(*work.chain, set.name.tx_id, work.now));
+    std::ranges::move(looked.missing, std::back_inserter(late.missing));
+    late.wrong += looked.wrong;
   }
-  auto right = gatherer_.Complete(*work.chain, work.received);
-  if (!right) return std::unexpected(right.error());
-  outcome.received = std::move(*right);
+  GRAPEVINE_ASSIGN(outcome.received, gatherer_.Complete(*work.chain, work.received));
   outcome.partial = gatherer_.TakePartial();
   const bool was_comparing = store.progress() && store.progress()->is_comparing;
-  auto gathered = gatherer_.Gather(*work.chain, work.now);
-  if (!gathered) return std::unexpected(gathered.error());
-  outcome.gathered = std::move(*gathered);
-  if (auto ended = gatherer_.EndLoss(work.loss_is_final); !ended) return ended;
+  GRAPEVINE_ASSIGN(outcome.gathered, gatherer_.Gather(*work.chain, work.now));
+  GRAPEVINE_TRY(gatherer_.EndLoss(work.loss_is_final));
   std::ranges::move(late.missing, std::back_inserter(outcome.gathered.missing));
   outcome.gathered.wrong += late.wrong;
-  auto indexing = store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader);
-  if (!indexing) return std::unexpected(indexing.error());
-  outcome.indexing = std::move(*indexing);
+  GRAPEVINE_ASSIGN(outcome.indexing, store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader));
   store.PublishExactIndex(work.chain->height());
   if (was_comparing && !store.progress()->is_comparing) {
     outcome.indexing.news.emplace_back("the private data has been compared with all blocks");
@@ -142,7 +131,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   // Blocks that are looked at again may still need the uncommitted sets, or contradict the marks of purges.
   if (const auto& seen = store.progress();
       work.sweep && seen && !seen->is_comparing && seen->older >= seen->older_end) {
-    if (auto swept = pushed_.Sweep(outcome.sweep.emplace(*work.sweep), store, work.now); !swept) return swept;
+    GRAPEVINE_TRY(pushed_.Sweep(outcome.sweep.emplace(*work.sweep), store, work.now));
   }
   auto reported = Report(outcome);
   return reported && store.progress() ? WriteNote(work.now) : reported;
@@ -167,9 +156,7 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
   outcome.arrived = std::move(changes.arrived);
   outcome.overtaken = std::move(changes.overtaken);
   if (!std::exchange(has_listed_missing_, true)) {
-    auto listed = ListResumedSets(store, max_missing_);
-    if (!listed) return std::unexpected(listed.error());
-    outcome.listed_missing = std::move(*listed);
+    GRAPEVINE_ASSIGN(outcome.listed_missing, ListResumedSets(store, max_missing_));
   }
   if (!store.progress()) return {};
   const GatherProgress& progress = *store.progress();

@@ -34,45 +34,41 @@ std::unexpected<base::Error> StoreIsOpening() {
 
 Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteView collection, ByteView key) const {
   const std::string key_hash = crypto::Sha256(key).ToString();
-  const auto known = state_.Get(state::HashedNamespace(chaincode, collection), key_hash);
-  if (!known) return std::unexpected(known.error());
-  if (!*known) return std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& known, state_.Get(state::HashedNamespace(chaincode, collection), key_hash));
+  if (!known) return std::nullopt;
   // Nothing: the transaction says nothing of the value, or its set is not here.
   const auto find = [&](const state::Version& version) -> Result<std::optional<KeyValue>> {
     auto copy =
         ReadCopiedValue(*sets_.index_, sets_.prefix_,
                         {version.block, version.transaction, std::string(chaincode), std::string(collection)}, key);
     if (!copy) return std::unexpected(copy.error());
-    if (*copy && crypto::Sha256(**copy).view() == (*known)->value) {
-      return KeyValue{.value = std::move(**copy), .version = (*known)->version};
+    if (*copy && crypto::Sha256(**copy).view() == known->value) {
+      return KeyValue{.value = std::move(**copy), .version = known->version};
     }
-    const auto set = ReadWrites(sets_, chaincode, collection, version);
-    if (!set) return std::unexpected(set.error());
-    if (!*set) return std::nullopt;
-    const std::vector<WrittenValue> writes = WrittenValuesOf(**set);
+    GRAPEVINE_ASSIGN(const auto& set, ReadWrites(sets_, chaincode, collection, version));
+    if (!set) return std::nullopt;
+    const std::vector<WrittenValue> writes = WrittenValuesOf(*set);
     const auto write = std::ranges::find(writes, key, &WrittenValue::key);
     if (write == writes.end()) return std::nullopt;
-    const bool is_current = crypto::Sha256(write->value).view() == (*known)->value;
-    if (!is_current && version == (*known)->version) return std::nullopt;  // not that of this transaction
-    return KeyValue{.value = std::string(write->value), .version = is_current ? (*known)->version : version};
+    const bool is_current = crypto::Sha256(write->value).view() == known->value;
+    if (!is_current && version == known->version) return std::nullopt;  // not that of this transaction
+    return KeyValue{.value = std::string(write->value), .version = is_current ? known->version : version};
   };
-  auto value = find((*known)->version);
+  auto value = find(known->version);
   if (!value || *value) return value;
   // Only its metadata was written since, or the newest value never came. Those that invalid transactions would have
   // written are here, too.
-  const auto versions = sets_.CandidatesFor(CollectionName(chaincode, collection), key, height_);
-  if (!versions) return std::unexpected(versions.error());
+  GRAPEVINE_ASSIGN(const auto& versions, sets_.CandidatesFor(CollectionName(chaincode, collection), key, height_));
   std::optional<KeyValue> outdated;
-  for (const state::Version& version : *versions) {
-    if (version >= (*known)->version) continue;
+  for (const state::Version& version : versions) {
+    if (version >= known->version) continue;
     value = find(version);
-    if (!value || (*value && (*value)->version == (*known)->version)) return value;
+    if (!value || (*value && (*value)->version == known->version)) return value;
     if (*value && !outdated) outdated = std::move(*value);
   }
-  auto removed =
-      RemovedValues(sets_.removed(), CollectionName(chaincode, collection), height_).Find(key, (*known)->value);
+  auto removed = RemovedValues(sets_.removed(), CollectionName(chaincode, collection), height_).Find(key, known->value);
   if (!removed) return std::unexpected(removed.error());
-  if (*removed) return KeyValue{.value = std::move(**removed), .version = (*known)->version};
+  if (*removed) return KeyValue{.value = std::move(**removed), .version = known->version};
   return outdated;
 }
 
@@ -122,11 +118,10 @@ Result<void> CommittedValues::Scan(ByteView chaincode, ByteView name, ByteView s
   RemovedValues removed(sets_.removed(), collection, height_);
   for (std::optional<std::string> next(start); next;) {
     FirstValues first(std::move(*next), end, limits.max_bytes);
-    const auto is_small = FindByState(collection, limits.max_keys, first);
-    if (!is_small) return std::unexpected(is_small.error());
-    if (auto found = *is_small ? Result<void>() : FindInAllSets(collection, first); !found) return found;
-    if (auto updated = removed.Update(); !updated) return updated;
-    if (auto added = AddCurrent(collection, removed.values(), first); !added) return added;
+    GRAPEVINE_ASSIGN(const auto& is_small, FindByState(collection, limits.max_keys, first));
+    GRAPEVINE_TRY(is_small ? Result<void>() : FindInAllSets(collection, first));
+    GRAPEVINE_TRY(removed.Update());
+    GRAPEVINE_TRY(AddCurrent(collection, removed.values(), first));
     for (const auto& [key, value] : first.values()) {
       if (!visit(key, value)) return {};
     }
@@ -140,9 +135,8 @@ Result<void> CommittedValues::AddCurrent(const CollectionName& collection, const
   const std::string hashed = state::HashedNamespace(collection.first, collection.second);
   for (const WrittenValue& write : writes) {
     if (!values.Wants(write.key)) continue;
-    const auto known = state_.Get(hashed, crypto::Sha256(write.key).view());
-    if (!known) return std::unexpected(known.error());
-    if (*known) values.Add(write, (*known)->value);
+    GRAPEVINE_ASSIGN(const auto& known, state_.Get(hashed, crypto::Sha256(write.key).view()));
+    if (known) values.Add(write, known->value);
   }
   return {};
 }
@@ -170,24 +164,22 @@ Result<bool> CommittedValues::FindByState(const CollectionName& collection, std:
   if (!scanned) return std::unexpected(scanned.error());
   if (count > max_keys) return false;
   const auto take = [&](const state::Version& version, std::map<std::string, std::string>& wanted) -> Result<void> {
-    const auto set = ReadWrites(sets_, collection.first, collection.second, version);
-    if (!set) return std::unexpected(set.error());
-    if (!*set) return {};
-    for (const WrittenValue& write : WrittenValuesOf(**set)) {
+    GRAPEVINE_ASSIGN(const auto& set, ReadWrites(sets_, collection.first, collection.second, version));
+    if (!set) return {};
+    for (const WrittenValue& write : WrittenValuesOf(*set)) {
       const auto found = wanted.find(crypto::Sha256(write.key).ToString());
       if (found != wanted.end() && values.Add(write, found->second)) wanted.erase(found);
     }
     return {};
   };
   for (auto& [version, keys] : by_version) {
-    if (auto taken = take(version, keys); !taken) return std::unexpected(taken.error());
+    GRAPEVINE_TRY(take(version, keys));
     // The remaining keys are those whose metadata was written last.
     for (auto key = keys.begin(); key != keys.end();) {
       std::map<std::string, std::string> wanted = {*key++};
-      const auto transactions = sets_.TransactionsWith(collection, wanted.begin()->first);
-      if (!transactions) return std::unexpected(transactions.error());
-      for (auto one = transactions->rbegin(); one != transactions->rend() && !wanted.empty(); ++one) {
-        if (auto taken = take({one->first, one->second}, wanted); !taken) return std::unexpected(taken.error());
+      GRAPEVINE_ASSIGN(const auto& transactions, sets_.TransactionsWith(collection, wanted.begin()->first));
+      for (auto one = transactions.rbegin(); one != transactions.rend() && !wanted.empty(); ++one) {
+        GRAPEVINE_TRY(take({one->first, one->second}, wanted));
       }
     }
   }
@@ -195,9 +187,8 @@ Result<bool> CommittedValues::FindByState(const CollectionName& collection, std:
 }
 
 Result<std::shared_ptr<const follower::JudgedState>> HeldState::Freeze() const {
-  auto moment = AtOneMoment();
-  if (!moment) return std::unexpected(moment.error());
-  return std::make_shared<const HeldState>(std::move(*moment), sets_);
+  GRAPEVINE_ASSIGN(auto&& moment, AtOneMoment());
+  return std::make_shared<const HeldState>(std::move(moment), sets_);
 }
 
 Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t block) const {
@@ -219,14 +210,11 @@ Result<void> HeldState::CheckPrivateQuery(ByteView chaincode, ByteView collectio
   auto terms = FindCollection(*this, name, height());
   if (!terms) return std::unexpected(terms.error());
   if (!*terms || (*terms)->IsMember(own)) return {};
-  const auto keys = KeysOf(chaincode, collection, {}, 1);
-  if (!keys) return std::unexpected(keys.error());
-  if (keys->empty()) return {};
-  const auto definitions = follower::CollectionHistory(*this).DefinedIn(chaincode);
-  if (!definitions) return std::unexpected(definitions.error());
-  for (auto block = definitions->begin(); !*terms || !((*terms)->IsMember(own) || (*terms)->IsMember(caller));
-       ++block) {
-    if (block == definitions->end()) return {};
+  GRAPEVINE_ASSIGN(const auto& keys, KeysOf(chaincode, collection, {}, 1));
+  if (keys.empty()) return {};
+  GRAPEVINE_ASSIGN(const auto& definitions, follower::CollectionHistory(*this).DefinedIn(chaincode));
+  for (auto block = definitions.begin(); !*terms || !((*terms)->IsMember(own) || (*terms)->IsMember(caller)); ++block) {
+    if (block == definitions.end()) return {};
     if (terms = FindCollection(*this, name, *block + 1); !terms) return std::unexpected(terms.error());
   }
   return base::Fail(base::ErrorCode::kUnavailable,
@@ -246,9 +234,8 @@ Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, Byt
     return scanned ? sets_->CheckNothingLost(CollectionName(chaincode, collection)) : scanned;
   }
   for (query::Effort unbounded;;) {
-    const auto row = (*cursor)->Next(unbounded);
-    if (!row) return std::unexpected(row.error());
-    if (!*row || !visit((*row)->key, (*row)->value)) return {};
+    GRAPEVINE_ASSIGN(const auto& row, (*cursor)->Next(unbounded));
+    if (!row || !visit(row->key, row->value)) return {};
   }
 }
 
@@ -256,14 +243,11 @@ Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView
                                                                         const query::IndexRange& range) const {
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
-  if (auto allowed = CheckQueryMayAnswer(*sets_, *this, CollectionName(chaincode, collection)); !allowed)
-    return std::unexpected(allowed.error());
+  GRAPEVINE_TRY(CheckQueryMayAnswer(*sets_, *this, CollectionName(chaincode, collection)));
   auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
-  const auto is_usable = cursor->Open();
-  if (!is_usable) return std::unexpected(is_usable.error());
-  if (auto whole = sets_->CheckNothingLost(CollectionName(chaincode, collection)); !whole)
-    return std::unexpected(whole.error());
-  if (!*is_usable) return nullptr;
+  GRAPEVINE_ASSIGN(const auto& is_usable, cursor->Open());
+  GRAPEVINE_TRY(sets_->CheckNothingLost(CollectionName(chaincode, collection)));
+  if (!is_usable) return nullptr;
   return cursor;
 }
 

@@ -42,11 +42,10 @@ void AddUnseen(CollectionGaps& gaps, const GatherProgress& progress, std::uint64
 
 // Returns the collection's blockToLive if a policy may have renewed the lifetime of one of its keys, and else 0.
 Result<std::uint64_t> FindRenewedLifetime(const follower::JudgedState& state, const CollectionName& collection) {
-  const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
-  if (!has_policies) return std::unexpected(has_policies.error());
-  const auto terms = *has_policies ? FindCollection(state, collection, state.height()) : std::nullopt;
-  if (!terms) return std::unexpected(terms.error());
-  return *terms ? (*terms)->block_to_live : 0;
+  GRAPEVINE_ASSIGN(const auto& has_policies,
+                   state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second)));
+  GRAPEVINE_ASSIGN(const auto& terms, has_policies ? FindCollection(state, collection, state.height()) : std::nullopt);
+  return terms ? terms->block_to_live : 0;
 }
 
 // A renewed key can outlive the record of its missing set by any number of blocks.
@@ -54,9 +53,8 @@ Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const follo
                                         const CollectionName& collection) {
   auto ever = sets.ReadUnrecordedEnd(collection, 0);
   if (!ever || *ever == 0) return ever;
-  auto lifetime = FindRenewedLifetime(state, collection);
-  if (!lifetime) return lifetime;
-  return *lifetime > 0 ? ever : sets.ReadUnrecordedEnd(collection, state.height());
+  GRAPEVINE_ASSIGN(auto&& lifetime, FindRenewedLifetime(state, collection));
+  return lifetime > 0 ? ever : sets.ReadUnrecordedEnd(collection, state.height());
 }
 
 // Releases up to 0.6 did not note that the record of a missing set has expired. Returns the end of the blocks whose
@@ -65,12 +63,10 @@ Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const follower
                                      const CollectionName& collection) {
   auto lifetime = FindRenewedLifetime(state, collection);
   if (!lifetime || *lifetime == 0) return lifetime;
-  const auto progress = sets.ReadProgress();
-  if (!progress) return std::unexpected(progress.error());
-  const std::uint64_t last_block = std::max({state.height(), progress->next, std::uint64_t{1}}) - 1;
-  const auto noted = sets.ReadUnrecordedEnd(collection, 0);
-  if (!noted) return std::unexpected(noted.error());
-  return *noted > 0 ? 0 : last_block - std::min(last_block, *lifetime);
+  GRAPEVINE_ASSIGN(const auto& progress, sets.ReadProgress());
+  const std::uint64_t last_block = std::max({state.height(), progress.next, std::uint64_t{1}}) - 1;
+  GRAPEVINE_ASSIGN(const auto& noted, sets.ReadUnrecordedEnd(collection, 0));
+  return noted > 0 ? 0 : last_block - std::min(last_block, *lifetime);
 }
 
 // Visits the collection's missing sets of the blocks from `first` up to `end`, newest first, until `visit` returns
@@ -81,23 +77,22 @@ Result<void> VisitMissingSets(const CommittedReader& sets, const CollectionName&
   if (listed != nullptr) {
     if (!listed->places.contains(collection)) return {};
     for (const SetPlace& place : listed->places.at(collection)) {
-      const auto record = place.block >= first && place.block < end ? sets.FindMissing(place) : std::nullopt;
-      if (!record) return std::unexpected(record.error());
-      if (*record && !visit(place, **record)) break;
+      GRAPEVINE_ASSIGN(const auto& record,
+                       place.block >= first && place.block < end ? sets.FindMissing(place) : std::nullopt);
+      if (record && !visit(place, *record)) break;
     }
     return {};
   }
   SetPlace after{end, UINT64_MAX, {}, {}};
   for (std::size_t size = kFirstMissingPage;; size = std::min(2 * size, kMaxMissingPage)) {
-    const auto page = sets.ListMissing(after, size);
-    if (!page) return std::unexpected(page.error());
-    for (const auto& [place, record] : *page) {
+    GRAPEVINE_ASSIGN(const auto& page, sets.ListMissing(after, size));
+    for (const auto& [place, record] : page) {
       if (place.block < first) return {};
       if (place.chaincode == collection.first && place.collection == collection.second && !visit(place, record))
         return {};
     }
-    if (page->size() < size) return {};
-    after = page->back().first;
+    if (page.size() < size) return {};
+    after = page.back().first;
   }
 }
 
@@ -109,27 +104,25 @@ Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::Jud
   const std::uint64_t height = state.height();
   const auto progress = sets.ReadProgress();
   const auto use = progress ? sets.ReadUse(collection) : std::unexpected(progress.error());
-  const auto unrecorded_end = use ? FindUnrecordedEnd(sets, state, collection) : std::unexpected(use.error());
-  if (!unrecorded_end) return std::unexpected(unrecorded_end.error());
+  GRAPEVINE_ASSIGN(const auto& unrecorded_end,
+                   use ? FindUnrecordedEnd(sets, state, collection) : std::unexpected(use.error()));
   CollectionGaps gaps{.missing_sets = use->missing};
   AddUnseen(gaps, *progress, height);
-  AddUnseen(gaps, 0, std::min(*unrecorded_end, height));
+  AddUnseen(gaps, 0, std::min(unrecorded_end, height));
   return gaps;
 }
 
 // A former member has no records of later sets. A renewed value is kept or removed by a later state than the reader's.
 Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedState& state,
                             const CollectionName& collection) {
-  const auto gaps = FindGaps(sets, state, collection);
-  if (!gaps) return std::unexpected(gaps.error());
-  if (!gaps->is_empty()) return false;
-  const auto terms = FindCollection(state, collection, state.height());
-  if (!terms) return std::unexpected(terms.error());
-  if (!*terms || !(*terms)->IsMember(sets.guard()->organization)) return false;
-  if ((*terms)->block_to_live == 0) return true;
-  const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
-  if (!has_policies) return std::unexpected(has_policies.error());
-  return !*has_policies;
+  GRAPEVINE_ASSIGN(const auto& gaps, FindGaps(sets, state, collection));
+  if (!gaps.is_empty()) return false;
+  GRAPEVINE_ASSIGN(const auto& terms, FindCollection(state, collection, state.height()));
+  if (!terms || !terms->IsMember(sets.guard()->organization)) return false;
+  if (terms->block_to_live == 0) return true;
+  GRAPEVINE_ASSIGN(const auto& has_policies,
+                   state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second)));
+  return !has_policies;
 }
 
 // Finds the live keys that were last written in `first_block` or later, and lack their values. It borrows its
@@ -151,36 +144,31 @@ class LackingKeys {
   // The missing sets name all keys that can lack a value, except for those of unseen blocks. Returns whether there are
   // such blocks. With `covers_past`, these include the blocks of FindUnnotedEnd.
   Result<bool> Find(bool checks_unseen, bool covers_past, const MissingPlaces* listed = nullptr) {
-    auto gaps = FindGaps(sets_, state_, collection_);
-    if (!gaps) return std::unexpected(gaps.error());
-    const auto unnoted_end = covers_past ? FindUnnotedEnd(sets_, state_, collection_) : 0;
-    if (!unnoted_end) return std::unexpected(unnoted_end.error());
-    AddUnseen(*gaps, 0, *unnoted_end);
-    if (listed != nullptr) AddUnseen(*gaps, listed->progress, state_.height());
-    if (gaps->missing_sets > 0) {
-      if (auto checked = CheckMissingSets(listed); !checked) return std::unexpected(checked.error());
+    GRAPEVINE_ASSIGN(auto&& gaps, FindGaps(sets_, state_, collection_));
+    GRAPEVINE_ASSIGN(const auto& unnoted_end, covers_past ? FindUnnotedEnd(sets_, state_, collection_) : 0);
+    AddUnseen(gaps, 0, unnoted_end);
+    if (listed != nullptr) AddUnseen(gaps, listed->progress, state_.height());
+    if (gaps.missing_sets > 0) {
+      GRAPEVINE_TRY(CheckMissingSets(listed));
       // A record may have been removed during the walk.
-      const auto end = FindUnrecordedEnd(sets_, state_, collection_);
-      if (!end) return std::unexpected(end.error());
-      AddUnseen(*gaps, 0, *end);
+      GRAPEVINE_ASSIGN(const auto& end, FindUnrecordedEnd(sets_, state_, collection_));
+      AddUnseen(gaps, 0, end);
     }
-    if (!gaps->has_unseen() || gaps->unseen_end <= first_block_) return false;
-    const auto checked = checks_unseen ? CheckUnseenKeys(std::max(first_block_, gaps->unseen_first)) : Result<void>();
+    if (!gaps.has_unseen() || gaps.unseen_end <= first_block_) return false;
+    const auto checked = checks_unseen ? CheckUnseenKeys(std::max(first_block_, gaps.unseen_first)) : Result<void>();
     return checked ? Result<bool>(true) : std::unexpected(checked.error());
   }
 
   Result<void> CheckKey(ByteView key_hash) {
-    const auto key = state_.KeyOf(collection_.first, collection_.second, key_hash);
-    if (!key) return std::unexpected(key.error());
-    return *key && (*key)->block >= first_block_ ? CheckValue(**key) : Result<void>();
+    GRAPEVINE_ASSIGN(const auto& key, state_.KeyOf(collection_.first, collection_.second, key_hash));
+    return key && key->block >= first_block_ ? CheckValue(*key) : Result<void>();
   }
 
   // Ends the search unless the organisation is a member. The others have no right to the values.
   Result<void> CheckMembership() {
     if (is_member_) return {};
-    const auto terms = FindCollection(state_, collection_, state_.height());
-    if (!terms) return std::unexpected(terms.error());
-    is_member_ = *terms && (*terms)->IsMember(sets_.guard()->organization);
+    GRAPEVINE_ASSIGN(const auto& terms, FindCollection(state_, collection_, state_.height()));
+    is_member_ = terms && terms->IsMember(sets_.guard()->organization);
     is_over_ = !*is_member_;
     return {};
   }
@@ -202,15 +190,13 @@ class LackingKeys {
 
   // Later keys count too, because a policy gives a key of an unseen block a later version.
   Result<void> CheckUnseenKeys(std::uint64_t first) {
-    if (auto checked = CheckMembership(); !checked) return checked;
+    GRAPEVINE_TRY(CheckMembership());
     for (std::string after; !is_over_;) {
-      auto keys = state_.KeysOf(collection_.first, collection_.second, after, kUnseenKeysAtOnce);
-      if (!keys) return std::unexpected(keys.error());
-      if (keys->empty()) break;
-      after = keys->back().key_hash;
-      std::ranges::sort(*keys, {},
-                        [](const follower::HashedKey& key) { return std::pair(key.block, key.transaction); });
-      for (const follower::HashedKey& key : *keys) {
+      GRAPEVINE_ASSIGN(auto&& keys, state_.KeysOf(collection_.first, collection_.second, after, kUnseenKeysAtOnce));
+      if (keys.empty()) break;
+      after = keys.back().key_hash;
+      std::ranges::sort(keys, {}, [](const follower::HashedKey& key) { return std::pair(key.block, key.transaction); });
+      for (const follower::HashedKey& key : keys) {
         if (auto checked = key.block >= first ? CheckValue(key) : Result<void>(); !checked || is_over_) return checked;
       }
     }
@@ -218,20 +204,18 @@ class LackingKeys {
   }
 
   Result<void> CheckValue(const follower::HashedKey& key) {
-    const auto has_value = HasValue(key);
-    if (!has_value) return std::unexpected(has_value.error());
-    if (*has_value) return {};
-    if (auto checked = CheckMembership(); !checked) return checked;
+    GRAPEVINE_ASSIGN(const auto& has_value, HasValue(key));
+    if (has_value) return {};
+    GRAPEVINE_TRY(CheckMembership());
     is_over_ = is_over_ || !visit_(key);
     return {};
   }
 
   // The store is asked before the removed values, so that a value is found although it is just being removed.
   Result<bool> HasValue(const follower::HashedKey& key) {
-    const auto held = values_.Find(key, {key.block, key.transaction});
-    if (!held) return std::unexpected(held.error());
-    if (*held) return true;
-    if (auto updated = removed_.Update(); !updated) return std::unexpected(updated.error());
+    GRAPEVINE_ASSIGN(const auto& held, values_.Find(key, {key.block, key.transaction}));
+    if (held) return true;
+    GRAPEVINE_TRY(removed_.Update());
     for (; removed_seen_ < removed_.values().size(); ++removed_seen_) {
       const WrittenValue& write = removed_.values()[removed_seen_];
       removed_hashes_.insert(HashKeyAndValue(write.key, write.value));
@@ -263,9 +247,8 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
   QueryGuard* const guard = sets.guard();
   const std::uint64_t height = state.height();
   if (guard == nullptr || guard->accepts_every_loss) return std::nullopt;
-  auto progress = sets.ReadProgress();
-  if (!progress) return std::unexpected(progress.error());
-  const QueryVerdict::Epoch epoch(std::move(progress->damage), progress->older_end, progress->is_comparing);
+  GRAPEVINE_ASSIGN(auto&& progress, sets.ReadProgress());
+  const QueryVerdict::Epoch epoch(std::move(progress.damage), progress.older_end, progress.is_comparing);
   const auto with_verdict = [&](const auto& use) {
     guard->verdicts.Change([&](auto& verdicts) {
       QueryVerdict& verdict = verdicts[collection];
@@ -284,10 +267,9 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
   });
   if (first >= height) return std::nullopt;
 
-  const auto accepted_end = sets.ReadAcceptedEnd(collection);
-  if (!accepted_end) return std::unexpected(accepted_end.error());
+  GRAPEVINE_ASSIGN(const auto& accepted_end, sets.ReadAcceptedEnd(collection));
   const bool covers_past = first == 0;  // There is no verdict.
-  first = std::max(first, *accepted_end);
+  first = std::max(first, accepted_end);
   // The suspect's set may be older than its version, and may have been accepted or given up since.
   if (suspect_from != first) suspect.clear();
   std::optional<follower::HashedKey> lacking;
@@ -295,10 +277,8 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
     lacking = key;
     return false;
   });
-  if (auto checked = suspect.empty() ? Result<void>() : keys.CheckKey(suspect); !checked)
-    return std::unexpected(checked.error());
-  if (auto found = keys.is_over() ? false : keys.Find(/*checks_unseen=*/true, covers_past); !found)
-    return std::unexpected(found.error());
+  GRAPEVINE_TRY(suspect.empty() ? Result<void>() : keys.CheckKey(suspect));
+  GRAPEVINE_TRY(keys.is_over() ? false : keys.Find(/*checks_unseen=*/true, covers_past));
   with_verdict([&](QueryVerdict& verdict) {
     verdict.lacking_key = lacking ? lacking->key_hash : "";
     verdict.lacking_from = first;
@@ -313,9 +293,8 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
 
 Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
                                  const CollectionName& collection, bool checks_unseen, const MissingPlaces* listed) {
-  const auto accepted_end = sets.ReadAcceptedEnd(collection);
-  if (!accepted_end) return std::unexpected(accepted_end.error());
-  CollectionLoss loss{.accepted_end = *accepted_end};
+  GRAPEVINE_ASSIGN(const auto& accepted_end, sets.ReadAcceptedEnd(collection));
+  CollectionLoss loss{.accepted_end = accepted_end};
   std::set<std::string> hashes;
   LackingKeys keys(sets, state, collection, 0, [&](const follower::HashedKey& key) {
     loss.first_block = hashes.empty() ? key.block : std::min(loss.first_block, key.block);
@@ -323,27 +302,25 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
     hashes.insert(key.key_hash);
     return true;
   });
-  if (auto checked = keys.CheckMembership(); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(keys.CheckMembership());
   loss.is_member = !keys.is_over();
-  const auto has_unseen = loss.is_member ? keys.Find(checks_unseen, /*covers_past=*/true, listed) : false;
-  if (!has_unseen) return std::unexpected(has_unseen.error());
+  GRAPEVINE_ASSIGN(const auto& has_unseen,
+                   loss.is_member ? keys.Find(checks_unseen, /*covers_past=*/true, listed) : false);
   loss.keys = hashes.size();
-  loss.is_counted = checks_unseen || !*has_unseen;
-  if (loss.keys == 0 || (*accepted_end == 0 && !sets.guard()->accepts_every_loss)) return loss;
-  const auto refusing = FindRefusingKey(sets, state, collection);
-  if (!refusing) return std::unexpected(refusing.error());
-  loss.is_accepted = !*refusing;
+  loss.is_counted = checks_unseen || !has_unseen;
+  if (loss.keys == 0 || (accepted_end == 0 && !sets.guard()->accepts_every_loss)) return loss;
+  GRAPEVINE_ASSIGN(const auto& refusing, FindRefusingKey(sets, state, collection));
+  loss.is_accepted = !refusing;
   return loss;
 }
 
 Result<UnacceptedSets> CountUnacceptedSets(const CommittedReader& sets, const CollectionName& collection,
                                            std::uint64_t height, const MissingPlaces* listed) {
   const auto use = sets.ReadUse(collection);
-  const auto accepted_end = use ? FindAcceptedEnd(sets, collection) : std::unexpected(use.error());
-  if (!accepted_end) return std::unexpected(accepted_end.error());
+  GRAPEVINE_ASSIGN(const auto& accepted_end, use ? FindAcceptedEnd(sets, collection) : std::unexpected(use.error()));
   UnacceptedSets found;
   if (use->missing == 0) return found;
-  const auto walked = VisitMissingSets(sets, collection, *accepted_end, height, listed,
+  const auto walked = VisitMissingSets(sets, collection, accepted_end, height, listed,
                                        [&](const SetPlace& place, const MissingRecord&) {
                                          if (found.count++ == 0) found.last_block = place.block;
                                          return true;
@@ -358,26 +335,24 @@ Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const Collect
 
 Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
                                  const CollectionName& collection) {
-  const auto lacking = FindRefusingKey(sets, state, collection);
-  if (!lacking) return std::unexpected(lacking.error());
-  if (!*lacking) return {};
-  const auto set = sets.FindMissing({(*lacking)->block, (*lacking)->transaction, collection.first, collection.second});
-  if (!set) return std::unexpected(set.error());
+  GRAPEVINE_ASSIGN(const auto& lacking, FindRefusingKey(sets, state, collection));
+  if (!lacking) return {};
+  GRAPEVINE_ASSIGN(const auto& set,
+                   sets.FindMissing({lacking->block, lacking->transaction, collection.first, collection.second}));
   return base::Fail(
       base::ErrorCode::kUnavailable,
       "{} '{}' from block {}, transaction {}, so the answer could lack rows: start a peer that has the value, write "
       "the key again, or run `grapevine privatedata accept-loss`",
-      texts::kCollectionLacksValue, collection.second, (*lacking)->block,
-      *set && !(*set)->tx_id.empty() ? (*set)->tx_id : std::to_string((*lacking)->transaction));
+      texts::kCollectionLacksValue, collection.second, lacking->block,
+      set && !set->tx_id.empty() ? set->tx_id : std::to_string(lacking->transaction));
 }
 
 Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const follower::JudgedState& state,
                                                 const std::vector<CollectionName>& collections) {
   std::set<CollectionName> incomplete;
   for (const CollectionName& collection : collections) {
-    const auto lacking = FindRefusingKey(sets, state, collection);
-    if (!lacking) return std::unexpected(lacking.error());
-    if (*lacking) incomplete.insert(collection);
+    GRAPEVINE_ASSIGN(const auto& lacking, FindRefusingKey(sets, state, collection));
+    if (lacking) incomplete.insert(collection);
   }
   return incomplete;
 }

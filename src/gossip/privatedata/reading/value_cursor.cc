@@ -46,20 +46,18 @@ ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedStat
 }
 
 Result<bool> ValueCursor::Open() {
-  const auto use = sets_.index_->Get(sets_.Key(kUseKind, CollectionKey(index_.collection)));
-  if (!use) return std::unexpected(use.error());
-  if (!*use) first_ = end_;  // The store has nothing of the collection.
+  GRAPEVINE_ASSIGN(const auto& use, sets_.index_->Get(sets_.Key(kUseKind, CollectionKey(index_.collection))));
+  if (!use) first_ = end_;  // The store has nothing of the collection.
   if (is_over()) return true;
-  if (ledger::VarintField(**use, kIndexedUseField) == 0) return false;
+  if (ledger::VarintField(*use, kIndexedUseField) == 0) return false;
   const auto is_usable = IsIndexUsable();
   return is_usable.value_or(false) ? ReadEntries() : is_usable;
 }
 
 Result<bool> ValueCursor::IsIndexUsable() const {
-  const auto catalog = ReadValueCatalog(*sets_.index_, sets_.prefix_);
-  if (!catalog) return std::unexpected(catalog.error());
-  if (!*catalog || (*catalog)->min_height > state_.height()) return false;
-  const auto& indexes = (*catalog)->indexes;
+  GRAPEVINE_ASSIGN(const auto& catalog, ReadValueCatalog(*sets_.index_, sets_.prefix_));
+  if (!catalog || catalog->min_height > state_.height()) return false;
+  const auto& indexes = catalog->indexes;
   const auto found =
       index_.is_by_key() ? indexes.begin() : std::ranges::find(indexes, index_, &ValueCatalog::Index::name);
   return found != indexes.end() && found->phase == ValueCatalog::Phase::kComplete &&
@@ -91,9 +89,8 @@ Result<bool> ValueCursor::ReadEntries() {
     return --left > 0;
   };
   const ByteView common(first_.begin(), std::ranges::mismatch(first_, end_).in1);
-  const auto read =
-      is_descending_ ? sets_.index_->ScanBackward(first_, end_, take) : sets_.index_->ScanFrom(common, first_, take);
-  if (!read) return std::unexpected(read.error());
+  GRAPEVINE_TRY(is_descending_ ? sets_.index_->ScanBackward(first_, end_, take)
+                               : sets_.index_->ScanFrom(common, first_, take));
   if (is_damaged) return false;
   if (left == 0) candidates_.back().is_trusted = false;  // The key may have further entries.
   KeyRange passed(first_, end_);
@@ -104,13 +101,13 @@ Result<bool> ValueCursor::ReadEntries() {
   } else {
     passed.second = first_ = ValueEntryStart(prefix_, last + '\0');
   }
-  if (auto added = AddRemoved(passed.first, passed.second); !added) return std::unexpected(added.error());
+  GRAPEVINE_TRY(AddRemoved(passed.first, passed.second));
   return IsIndexUsable();
 }
 
 // Adds the candidates whose entries were in this range until their values were purged or expired.
 Result<void> ValueCursor::AddRemoved(const std::string& first, const std::string& end) {
-  if (auto updated = removed_.Update(); !updated) return updated;
+  GRAPEVINE_TRY(removed_.Update());
   for (; removed_seen_ < removed_.values().size(); ++removed_seen_) {
     const auto& [key, value] = removed_.values()[removed_seen_];
     if (value.empty()) continue;
@@ -131,10 +128,9 @@ Result<void> ValueCursor::AddRemoved(const std::string& first, const std::string
 Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
   while (!is_over() && !part.is_exhausted()) {
     if (candidates_.empty()) {
-      const auto is_usable = ReadEntries();
-      if (!is_usable) return std::unexpected(is_usable.error());
-      if (auto whole = sets_.CheckNothingLost(index_.collection); !whole) return std::unexpected(whole.error());
-      if (*is_usable) continue;
+      GRAPEVINE_ASSIGN(const auto& is_usable, ReadEntries());
+      GRAPEVINE_TRY(sets_.CheckNothingLost(index_.collection));
+      if (is_usable) continue;
       return base::WithCause(
           base::ErrorCause::kRemovedIndex,
           base::Fail(base::ErrorCode::kUnavailable,
@@ -142,22 +138,19 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
     }
     Candidate candidate = std::move(candidates_.front());
     candidates_.pop_front();
-    const auto is_current = IsCurrent(candidate);
-    if (!is_current) return std::unexpected(is_current.error());
-    if (*is_current) {
+    GRAPEVINE_ASSIGN(const auto& is_current, IsCurrent(candidate));
+    if (is_current) {
       part.Spend(kStepsOfCurrentRow + (candidate.value.size() / kSetBytesPerStep));
       return Row{.key = std::move(candidate.key), .value = std::move(candidate.value), .is_cut = false};
     }
-    auto value = ValueOf(candidate, part);
-    if (!value) return std::unexpected(value.error());
-    if (!*value) continue;
+    GRAPEVINE_ASSIGN(auto&& value, ValueOf(candidate, part));
+    if (!value) continue;
     if (fields_) {
-      part.Spend((*value)->size());
-      if (query::SortKeyOf(query::Document(candidate.key, **value), *fields_, *collator_) != candidate.sort_key)
+      part.Spend(value->size());
+      if (query::SortKeyOf(query::Document(candidate.key, *value), *fields_, *collator_) != candidate.sort_key)
         continue;
     }
-    return Row{
-        .key = std::move(candidate.key), .value = std::move(**value), .is_cut = query::IsCut(candidate.sort_key)};
+    return Row{.key = std::move(candidate.key), .value = std::move(*value), .is_cut = query::IsCut(candidate.sort_key)};
   }
   return std::nullopt;
 }
@@ -166,9 +159,8 @@ Result<std::size_t> ValueCursor::Skip(std::size_t max) {
   std::size_t skipped = 0;
   while (skipped < max && !is_over()) {
     if (candidates_.empty()) {
-      const auto is_usable = ReadEntries();
-      if (!is_usable) return std::unexpected(is_usable.error());
-      if (!*is_usable) return max;
+      GRAPEVINE_ASSIGN(const auto& is_usable, ReadEntries());
+      if (!is_usable) return max;
     } else {
       candidates_.pop_front();
       ++skipped;
@@ -178,11 +170,10 @@ Result<std::size_t> ValueCursor::Skip(std::size_t max) {
 }
 
 Result<std::vector<std::vector<std::string>>> ValueCursor::ListIndexes() const {
-  const auto catalog = ReadValueCatalog(*sets_.index_, sets_.prefix_);
-  if (!catalog) return std::unexpected(catalog.error());
+  GRAPEVINE_ASSIGN(const auto& catalog, ReadValueCatalog(*sets_.index_, sets_.prefix_));
   std::vector<std::vector<std::string>> columns;
-  if (!*catalog) return columns;
-  for (const ValueCatalog::Index& index : (*catalog)->indexes) {
+  if (!catalog) return columns;
+  for (const ValueCatalog::Index& index : catalog->indexes) {
     if (index.name.collection == index_.collection && index.phase == ValueCatalog::Phase::kComplete) {
       columns.push_back(index.name.columns);
     }
@@ -208,21 +199,19 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(const Candidate& candida
   const std::string& key = candidate.key;
   part.Spend(kStepsOfPrivateRecord);
   const auto key_hash = crypto::Sha256(key);
-  const auto known = state_.Get(hashed_namespace_, key_hash.view());
-  if (!known) return std::unexpected(known.error());
-  if (!*known) return std::nullopt;
-  if (!candidate.value.empty() && crypto::Sha256(candidate.value).view() == (*known)->value) return candidate.value;
-  auto value = FindInSet((*known)->version, candidate, (*known)->value, part);
+  GRAPEVINE_ASSIGN(const auto& known, state_.Get(hashed_namespace_, key_hash.view()));
+  if (!known) return std::nullopt;
+  if (!candidate.value.empty() && crypto::Sha256(candidate.value).view() == known->value) return candidate.value;
+  auto value = FindInSet(known->version, candidate, known->value, part);
   if (!value || *value) return value;
   // The last transaction wrote only metadata, or its set is missing.
-  const auto versions = sets_.CandidatesFor(index_.collection, key, state_.height());
-  if (!versions) return std::unexpected(versions.error());
-  for (auto version = versions->begin(); version != versions->end() && value && !*value; ++version) {
-    value = FindInSet(*version, candidate, (*known)->value, part);
+  GRAPEVINE_ASSIGN(const auto& versions, sets_.CandidatesFor(index_.collection, key, state_.height()));
+  for (auto version = versions.begin(); version != versions.end() && value && !*value; ++version) {
+    value = FindInSet(*version, candidate, known->value, part);
   }
   if (!value || *value) return value;
-  if (auto whole = sets_.CheckNothingLost(index_.collection); !whole) return std::unexpected(whole.error());
-  return removed_.Find(key, (*known)->value);
+  GRAPEVINE_TRY(sets_.CheckNothingLost(index_.collection));
+  return removed_.Find(key, known->value);
 }
 
 Result<std::optional<std::string>> ValueCursor::ReadCopy(const SetPlace& place, const std::string& key) {

@@ -47,12 +47,12 @@ Result<std::optional<state::Version>> ValueFinder::Find(const follower::HashedKe
 
 Result<bool> ValueFinder::IsInSet(const state::Version& version, const std::string& hashes) {
   if (const auto known = recent_.find(version); known != recent_.end()) return known->second.contains(hashes);
-  const auto set = sets_.Read({version.block, version.transaction, collection_.first, collection_.second});
-  if (!set) return std::unexpected(set.error());
-  if (!*set) return false;
+  GRAPEVINE_ASSIGN(const auto& set,
+                   sets_.Read({version.block, version.transaction, collection_.first, collection_.second}));
+  if (!set) return false;
   if (recent_.size() == kMaxRecentSets) recent_.clear();
   std::set<std::string>& values = recent_[version];
-  for (const WrittenValue& write : WrittenValuesOf(**set)) values.insert(HashKeyAndValue(write.key, write.value));
+  for (const WrittenValue& write : WrittenValuesOf(*set)) values.insert(HashKeyAndValue(write.key, write.value));
   return values.contains(hashes);
 }
 

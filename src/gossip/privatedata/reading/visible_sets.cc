@@ -31,9 +31,8 @@ class Visibility {
   Result<TransactionSets> Select(HeldSets sets) {
     std::map<std::uint64_t, ::rwset::TxPvtReadWriteSet> transactions;
     for (auto& [place, rwset] : sets) {
-      const auto visible = IsVisible(place);
-      if (!visible) return std::unexpected(visible.error());
-      if (*visible) AddSet(place, std::move(rwset), transactions[place.transaction]);
+      GRAPEVINE_ASSIGN(const auto& visible, IsVisible(place));
+      if (visible) AddSet(place, std::move(rwset), transactions[place.transaction]);
     }
     TransactionSets selected;
     for (const auto& [index, transaction] : transactions) selected[index] = transaction.SerializeAsString();
@@ -45,27 +44,26 @@ class Visibility {
   Result<void> CheckNothingMissing(std::uint64_t block) {
     if (reader_.guard() == nullptr) return {};
     const auto progress = reader_.ReadProgress();
-    const auto missing = progress ? reader_.MissingIn(block) : std::unexpected(progress.error());
-    if (!missing) return std::unexpected(missing.error());
+    GRAPEVINE_ASSIGN(const auto& missing, progress ? reader_.MissingIn(block) : std::unexpected(progress.error()));
     // The store has no records of the sets that it lacks of a block that it has yet to look at.
     const bool is_unseen = block >= progress->older && block < progress->older_end;
-    if (missing->empty() && (!is_unseen || chain_.IsPublic(block))) return {};
+    if (missing.empty() && (!is_unseen || chain_.IsPublic(block))) return {};
     auto bytes = chain_.Read(block);
-    const auto parsed = bytes ? validation::ParsedBlock::Parse(std::move(*bytes)) : std::unexpected(bytes.error());
-    if (!parsed) return std::unexpected(parsed.error());
-    const base::ByteView codes = ledger::TransactionCodes(parsed->view).value_or("");
+    GRAPEVINE_ASSIGN(const auto& parsed,
+                     bytes ? validation::ParsedBlock::Parse(std::move(*bytes)) : std::unexpected(bytes.error()));
+    const base::ByteView codes = ledger::TransactionCodes(parsed.view).value_or("");
     for (std::size_t i = 0; i < codes.size(); ++i) {
       if (static_cast<validation::Code>(codes[i]) != validation::Code::kValid) continue;
-      for (const CommittedSet& set : FindCommittedSets(parsed->transactions[i])) {
+      for (const CommittedSet& set : FindCommittedSets(parsed.transactions[i])) {
         const SetPlace place{block, i, std::string(set.chaincode), std::string(set.collection)};
-        const bool is_missing = std::ranges::find(*missing, place) != missing->end();
-        const auto is_due = is_missing || (is_unseen && !set.key_hashes.empty()) ? IsDue(place, is_missing) : false;
-        if (!is_due) return std::unexpected(is_due.error());
-        if (!*is_due) continue;
+        const bool is_missing = std::ranges::find(missing, place) != missing.end();
+        GRAPEVINE_ASSIGN(const auto& is_due,
+                         is_missing || (is_unseen && !set.key_hashes.empty()) ? IsDue(place, is_missing) : false);
+        if (!is_due) continue;
         return base::Fail(base::ErrorCode::kUnavailable,
                           "this peer lacks private data of collection '{}' from block {}, transaction {}: start a peer "
                           "that has it, or run `grapevine privatedata accept-loss`",
-                          place.collection, block, parsed->transactions[i].id);
+                          place.collection, block, parsed.transactions[i].id);
       }
     }
     return {};
@@ -80,9 +78,8 @@ class Visibility {
   Result<bool> IsVisible(const SetPlace& place) {
     Known& known = known_[CollectionOf(place)];
     if (known.block == place.block) return known.is_visible;
-    const auto found = FindCollection(chain_, CollectionOf(place), place.block);
-    if (!found) return std::unexpected(found.error());
-    const std::optional<CollectionTerms>& terms = *found;
+    GRAPEVINE_ASSIGN(const auto& found, FindCollection(chain_, CollectionOf(place), place.block));
+    const std::optional<CollectionTerms>& terms = found;
     known.block = place.block;
     known.is_visible =
         terms && (reader_.IsInOutage(place.block) || !HasExpired(place.block, terms->block_to_live, chain_.height())) &&
@@ -95,16 +92,15 @@ class Visibility {
   Result<bool> IsDue(const SetPlace& place, bool is_missing) {
     if (auto is_visible = IsVisible(place); !is_visible || !*is_visible) return is_visible;
     const auto rights = RightsFinder(chain_).Find(CollectionOf(place), place.block);
-    const auto accepted_end = rights ? FindAcceptedEnd(reader_, CollectionOf(place)) : std::unexpected(rights.error());
-    if (!accepted_end) return std::unexpected(accepted_end.error());
-    if (place.block < *accepted_end || !rights->IsMember(reader_.guard()->organization) ||
+    GRAPEVINE_ASSIGN(const auto& accepted_end,
+                     rights ? FindAcceptedEnd(reader_, CollectionOf(place)) : std::unexpected(rights.error()));
+    if (place.block < accepted_end || !rights->IsMember(reader_.guard()->organization) ||
         HasExpired(place.block, rights->block_to_live, chain_.height())) {
       return false;
     }
     if (is_missing) return true;
-    const auto held = reader_.Read(place);
-    if (!held) return std::unexpected(held.error());
-    return !held->has_value();
+    GRAPEVINE_ASSIGN(const auto& held, reader_.Read(place));
+    return !held.has_value();
   }
 
   const CommittedReader& reader_;
@@ -157,20 +153,19 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
 
 Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain,
                                         std::uint64_t block, const IsMemberBy& is_member) {
-  if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
+  GRAPEVINE_TRY(reader.CheckNothingLost(block));
   Visibility visibility(reader, chain, is_member);
-  if (auto whole = visibility.CheckNothingMissing(block); !whole) return std::unexpected(whole.error());
+  GRAPEVINE_TRY(visibility.CheckNothingMissing(block));
   HeldSets held;
   const auto visited = reader.ForEachHeld(
       block, block + 1, [&](const SetPlace& place, base::ByteView rwset) { return held.emplace(place, rwset).second; });
   // The store is read first, so that a set is found although it is just expiring.
-  auto all = visited ? reader.ReadExpiredInOutage(block) : std::unexpected(visited.error());
-  if (!all) return std::unexpected(all.error());
-  all->merge(held);
-  auto transactions = visibility.Select(std::move(*all));
+  GRAPEVINE_ASSIGN(auto&& all, visited ? reader.ReadExpiredInOutage(block) : std::unexpected(visited.error()));
+  all.merge(held);
+  auto transactions = visibility.Select(std::move(all));
   if (!transactions) return std::unexpected(transactions.error());
   // Another thread may have recovered the store since the first check.
-  if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
+  GRAPEVINE_TRY(reader.CheckNothingLost(block));
   return transactions;
 }
 

@@ -38,9 +38,8 @@ Result<std::optional<CollectionTerms>> FindCollection(const follower::JudgedStat
                            .has_usable_policy = true,
                            .member_only_read = true};
   }
-  const auto package = chain.CollectionsFor(name.first, block);
-  if (!package) return std::unexpected(package.error());
-  const validation::CollectionTablePtr table = validation::ShareCollections(*package);
+  GRAPEVINE_ASSIGN(const auto& package, chain.CollectionsFor(name.first, block));
+  const validation::CollectionTablePtr table = validation::ShareCollections(package);
   return table == nullptr ? std::nullopt : FindUsableTerms(*table, name.second);
 }
 

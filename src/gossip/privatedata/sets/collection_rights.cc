@@ -22,9 +22,7 @@ base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, st
   for (const std::uint64_t time : {block, std::numeric_limits<std::uint64_t>::max()}) {
     // A definition that the world state has not reached yet may have removed members.
     if (std::min(time, stored_height_) > chain_.height()) continue;
-    const auto found = FindCollection(chain_, name, time);
-    if (!found) return std::unexpected(found.error());
-    const std::optional<CollectionTerms>& terms = *found;
+    GRAPEVINE_ASSIGN(const std::optional<CollectionTerms>& terms, FindCollection(chain_, name, time));
     if (!terms || std::ranges::find(rights.policies, terms->member_policy) != rights.policies.end()) continue;
     rights.policies.push_back(terms->member_policy);
     rights.block_to_live = terms->block_to_live;
@@ -37,14 +35,12 @@ base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, st
 
 base::Result<std::vector<CollectionName>> ListCollections(const follower::JudgedState& chain,
                                                           const std::string& organization) {
-  auto chaincodes = chain.Chaincodes();
-  if (!chaincodes) return std::unexpected(chaincodes.error());
-  chaincodes->emplace_back(validation::kLifecycleNamespace);
+  GRAPEVINE_ASSIGN(auto&& chaincodes, chain.Chaincodes());
+  chaincodes.emplace_back(validation::kLifecycleNamespace);
   std::vector<CollectionName> collections;
-  for (const std::string& chaincode : *chaincodes) {
-    const auto package = chain.CollectionsFor(chaincode, UINT64_MAX);
-    if (!package) return std::unexpected(package.error());
-    if (const auto table = validation::ShareCollections(*package)) {
+  for (const std::string& chaincode : chaincodes) {
+    GRAPEVINE_ASSIGN(const auto& package, chain.CollectionsFor(chaincode, UINT64_MAX));
+    if (const auto table = validation::ShareCollections(package)) {
       for (const auto& [name, terms] : *table) collections.emplace_back(chaincode, name);
     }
     collections.emplace_back(chaincode, std::string(validation::kImplicitCollectionPrefix) + organization);

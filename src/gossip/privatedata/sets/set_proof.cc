@@ -140,10 +140,9 @@ Result<std::string> WithoutPossiblyPurged(follower::JudgedState& chain, const Se
   std::string rest;
   for (const wire::Field& field : EntryFieldsOf(rwset)) {
     const SetEntry entry = HashEntry(field);
-    const auto key = chain.KeyOf(place.chaincode, place.collection, entry.key_hash);
-    if (!key) return std::unexpected(key.error());
-    if (!*key) continue;
-    if ((*key)->block < unseen || entry.value_hash.empty() || (*key)->value_hash == entry.value_hash) rest += field.raw;
+    GRAPEVINE_ASSIGN(const auto& key, chain.KeyOf(place.chaincode, place.collection, entry.key_hash));
+    if (!key) continue;
+    if (key->block < unseen || entry.value_hash.empty() || key->value_hash == entry.value_hash) rest += field.raw;
   }
   return rest;
 }

@@ -26,7 +26,7 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
                                                                follower::JudgedState& chain, std::uint64_t first,
                                                                std::uint64_t end, std::size_t max_bytes,
                                                                std::uint64_t stored_height) {
-  if (auto checked = reader.CheckPurgesHold(first); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(reader.CheckPurgesHold(first));
   std::vector<Held> held;
   std::size_t bytes = 0;
   const auto read = reader.ForEachHeld(first, end, [&](const SetPlace& place, base::ByteView rwset) {
@@ -36,12 +36,11 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
   });
   if (!read) return std::unexpected(read.error());
   // Another thread may have recovered the store since the first check.
-  if (auto checked = reader.CheckPurgesHold(first); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(reader.CheckPurgesHold(first));
   RightsFinder finder(chain, stored_height);
   for (Held& set : held) {
-    auto rights = finder.Find({set.place.chaincode, set.place.collection}, set.place.block);
-    if (!rights) return std::unexpected(rights.error());
-    if (!HasExpired(set.place.block, rights->block_to_live, chain.height())) set.policies = std::move(rights->policies);
+    GRAPEVINE_ASSIGN(auto&& rights, finder.Find({set.place.chaincode, set.place.collection}, set.place.block));
+    if (!HasExpired(set.place.block, rights.block_to_live, chain.height())) set.policies = std::move(rights.policies);
   }
   return held;
 }

@@ -73,35 +73,32 @@ Result<void> AddSetsOfValues(const SetReaders& readers, RightsFinder& rights, co
   ValueFinder values(readers.committed, collection);
   std::set<state::Version> versions = {own};
   for (const std::string& name : KeysWithMetadata(rwset)) {
-    const auto key = readers.chain->KeyOf(digest.chaincode, digest.collection, crypto::Sha256(name).view());
-    if (!key) return std::unexpected(key.error());
-    const auto version = *key ? values.Find(**key, own) : std::nullopt;
-    if (!version) return std::unexpected(version.error());
-    if (!*version || !versions.insert(**version).second) continue;
-    auto admitted = rights.Find(collection, (*version)->block);
-    if (!admitted) return std::unexpected(admitted.error());
-    if (!digest.tx_id.empty() && !HasExpired((*version)->block, admitted->block_to_live, readers.chain->height())) {
+    GRAPEVINE_ASSIGN(const auto& key,
+                     readers.chain->KeyOf(digest.chaincode, digest.collection, crypto::Sha256(name).view()));
+    GRAPEVINE_ASSIGN(const auto& version, key ? values.Find(*key, own) : std::nullopt);
+    if (!version || !versions.insert(*version).second) continue;
+    GRAPEVINE_ASSIGN(auto&& admitted, rights.Find(collection, version->block));
+    if (!digest.tx_id.empty() && !HasExpired(version->block, admitted.block_to_live, readers.chain->height())) {
       continue;
     }
     const PrivateDataDigest older{.tx_id = {},
                                   .chaincode = digest.chaincode,
                                   .collection = digest.collection,
-                                  .block = (*version)->block,
-                                  .tx_in_block = (*version)->transaction};
-    sets.push_back({older, std::nullopt, std::move(admitted->policies)});
+                                  .block = version->block,
+                                  .tx_in_block = version->transaction};
+    sets.push_back({older, std::nullopt, std::move(admitted.policies)});
   }
   return {};
 }
 
 Result<void> AddUnlessExpired(const SetReaders& readers, RightsFinder& rights, const PrivateDataDigest& digest,
                               base::ByteView rwset, std::vector<FoundSet>& sets) {
-  auto admitted = rights.Find({digest.chaincode, digest.collection}, digest.block);
-  if (!admitted) return std::unexpected(admitted.error());
-  if (HasExpired(digest.block, admitted->block_to_live, readers.chain->height())) return {};
-  if (digest.tx_id.empty() || admitted->block_to_live > 0) {
-    if (auto added = AddSetsOfValues(readers, rights, digest, rwset, sets); !added) return added;
+  GRAPEVINE_ASSIGN(auto&& admitted, rights.Find({digest.chaincode, digest.collection}, digest.block));
+  if (HasExpired(digest.block, admitted.block_to_live, readers.chain->height())) return {};
+  if (digest.tx_id.empty() || admitted.block_to_live > 0) {
+    GRAPEVINE_TRY(AddSetsOfValues(readers, rights, digest, rwset, sets));
   }
-  sets.push_back({digest, std::nullopt, std::move(admitted->policies)});
+  sets.push_back({digest, std::nullopt, std::move(admitted.policies)});
   return {};
 }
 
@@ -112,9 +109,9 @@ Result<bool> DigestNeedsBlock(const SetReaders& readers, const PrivateDataDigest
     const auto location = readers.chain->FindTransaction(digest.tx_id);
     return !location || location->block != digest.block || location->index != digest.tx_in_block;
   }
-  const auto pushed = readers.pushed.Find({digest.tx_id, digest.chaincode, digest.collection}, std::nullopt);
-  if (!pushed) return std::unexpected(pushed.error());
-  return !pushed->empty();
+  GRAPEVINE_ASSIGN(const auto& pushed,
+                   readers.pushed.Find({digest.tx_id, digest.chaincode, digest.collection}, std::nullopt));
+  return !pushed.empty();
 }
 
 }  // namespace
@@ -126,24 +123,19 @@ Result<FoundSets> FindSettledSets(const SetReaders& readers, std::span<const Wan
   const auto checked = readers.committed.CheckPurgesHold(0);
   if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return found;
   if (!checked) return std::unexpected(checked.error());
-  const auto progress = readers.committed.ReadProgress();
-  if (!progress) return std::unexpected(progress.error());
+  GRAPEVINE_ASSIGN(const auto& progress, readers.committed.ReadProgress());
   RightsFinder rights(*readers.chain, readers.collections_height);
   for (std::size_t bytes = 0; found.blocks < blocks.size() && bytes < max_bytes; ++found.blocks) {
     const std::uint64_t block = blocks[found.blocks].front().block;
-    if (!progress->HasSettled(block) || block >= readers.chain->height()) break;
+    if (!progress.HasSettled(block) || block >= readers.chain->height()) break;
     std::vector<FoundSet> sets;
     for (const PrivateDataDigest& digest : blocks[found.blocks]) {
-      const auto held = readers.committed.Read(PlaceOf(digest));
-      if (!held) return std::unexpected(held.error());
-      const auto needs_block = DigestNeedsBlock(readers, digest, held->has_value());
-      if (!needs_block) return std::unexpected(needs_block.error());
-      if (*needs_block) return found;
-      if (!*held) continue;
-      bytes += (*held)->size();
-      if (auto added = AddUnlessExpired(readers, rights, digest, **held, sets); !added) {
-        return std::unexpected(added.error());
-      }
+      GRAPEVINE_ASSIGN(const auto& held, readers.committed.Read(PlaceOf(digest)));
+      GRAPEVINE_ASSIGN(const auto& needs_block, DigestNeedsBlock(readers, digest, held.has_value()));
+      if (needs_block) return found;
+      if (!held) continue;
+      bytes += held->size();
+      GRAPEVINE_TRY(AddUnlessExpired(readers, rights, digest, *held, sets));
     }
     std::ranges::move(sets, std::back_inserter(found.sets));
     if (IsAnswerFinal(readers, block)) found.final_blocks.insert(block);
@@ -168,17 +160,14 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
     const auto named = names.Find(digest);
     if (!named && !is_before_ledger) continue;
     const bool is_committed = is_before_ledger || (rights && named->hash);
-    const auto held = is_committed ? readers.committed.Read(PlaceOf(digest)) : std::nullopt;
-    if (!held) return std::unexpected(held.error());
-    if (*held) {
-      if (auto added = AddUnlessExpired(readers, *rights, digest, **held, found.sets); !added)
-        return std::unexpected(added.error());
+    GRAPEVINE_ASSIGN(const auto& held, is_committed ? readers.committed.Read(PlaceOf(digest)) : std::nullopt);
+    if (held) {
+      GRAPEVINE_TRY(AddUnlessExpired(readers, *rights, digest, *held, found.sets));
       continue;
     }
     if (!named) continue;
-    auto sets = readers.pushed.Find(named->name, named->hash);
-    if (!sets) return std::unexpected(sets.error());
-    for (StoredSet& set : *sets) {
+    GRAPEVINE_ASSIGN(auto&& sets, readers.pushed.Find(named->name, named->hash));
+    for (StoredSet& set : sets) {
       auto terms = ReadCollection(set.collection_configs, digest.collection);
       if (terms) found.sets.push_back({digest, std::move(set), {std::move(terms->member_policy)}});
     }
@@ -191,17 +180,16 @@ Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<Foun
   for (const FoundSet& wanted : found) {
     read.is_cut = read.bytes > 0 && wanted.pushed && read.bytes + wanted.pushed->bytes > max_bytes;
     if (read.is_cut) break;
-    auto content =
-        wanted.pushed ? readers.pushed.Read(wanted.pushed->id) : readers.committed.Read(PlaceOf(wanted.digest));
-    if (!content) return std::unexpected(content.error());
-    if (!*content) continue;
-    read.is_cut = read.bytes > 0 && read.bytes + (*content)->size() > max_bytes;
+    GRAPEVINE_ASSIGN(auto&& content, wanted.pushed ? readers.pushed.Read(wanted.pushed->id)
+                                                   : readers.committed.Read(PlaceOf(wanted.digest)));
+    if (!content) continue;
+    read.is_cut = read.bytes > 0 && read.bytes + content->size() > max_bytes;
     if (read.is_cut) break;
     if (read.elements.empty() || read.elements.back().digest != wanted.digest) {
       read.elements.push_back({.digest = wanted.digest, .rwsets = {}});
     }
     auto& rwsets = read.elements.back().rwsets;
-    base::Bytes rwset(std::move(**content));
+    base::Bytes rwset(std::move(*content));
     if (std::ranges::find(rwsets, rwset) != rwsets.end()) continue;
     read.bytes += rwset.size();
     rwsets.push_back(std::move(rwset));
@@ -209,9 +197,7 @@ Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<Foun
   // The store may have been recovered since the sets were found.
   std::uint64_t oldest = UINT64_MAX;
   for (const wire::PrivateDataElement& element : read.elements) oldest = std::min(oldest, element.digest.block);
-  const auto checked =
-      readers.chain && !read.elements.empty() ? readers.committed.CheckPurgesHold(oldest) : Result<void>();
-  if (!checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(readers.chain && !read.elements.empty() ? readers.committed.CheckPurgesHold(oldest) : Result<void>());
   return read;
 }
 

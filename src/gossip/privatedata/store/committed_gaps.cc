@@ -21,10 +21,9 @@ constexpr std::uint64_t kByOperator = 1;
 
 Result<std::pair<std::uint64_t, std::uint64_t>> ReadGapRecord(const base::KeyValueIndex& index,
                                                               const std::string& key) {
-  const auto stored = index.Get(key);
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return {};
-  ByteView value = **stored;
+  GRAPEVINE_ASSIGN(const auto& stored, index.Get(key));
+  if (!stored) return {};
+  ByteView value = *stored;
   const auto numbers = TakeVersion(value);
   if (!numbers) return Undecodable("the gaps of a collection");
   return *numbers;
@@ -33,21 +32,19 @@ Result<std::pair<std::uint64_t, std::uint64_t>> ReadGapRecord(const base::KeyVal
 }  // namespace
 
 Result<std::uint64_t> CommittedReader::ReadAcceptedEnd(const CollectionName& collection) const {
-  const auto record = ReadGapRecord(*index_, Key(kGapKind, kAcceptedGap + CollectionKey(collection)));
-  if (!record) return std::unexpected(record.error());
-  return record->first;
+  GRAPEVINE_ASSIGN(const auto& record, ReadGapRecord(*index_, Key(kGapKind, kAcceptedGap + CollectionKey(collection))));
+  return record.first;
 }
 
 Result<std::uint64_t> CommittedReader::ReadUnrecordedEnd(const CollectionName& collection, std::uint64_t height) const {
-  const auto record = ReadGapRecord(*index_, Key(kGapKind, kUnrecordedGap + CollectionKey(collection)));
-  if (!record) return std::unexpected(record.error());
-  return height < record->first ? record->second : 0;
+  GRAPEVINE_ASSIGN(const auto& record,
+                   ReadGapRecord(*index_, Key(kGapKind, kUnrecordedGap + CollectionKey(collection))));
+  return height < record.first ? record.second : 0;
 }
 
 Result<void> CommittedStore::AcceptLoss(const CollectionName& collection, std::uint64_t end) {
-  const auto known = ReadAcceptedEnd(collection);
-  if (!known) return std::unexpected(known.error());
-  if (*known < end) batch_.Put(Key(kGapKind, kAcceptedGap + CollectionKey(collection)), VersionKey(end, kByOperator));
+  GRAPEVINE_ASSIGN(const auto& known, ReadAcceptedEnd(collection));
+  if (known < end) batch_.Put(Key(kGapKind, kAcceptedGap + CollectionKey(collection)), VersionKey(end, kByOperator));
   return {};
 }
 
@@ -70,10 +67,9 @@ Result<void> CommittedStore::ForgetTakeOverAcceptances(std::uint64_t taken_over_
 // The calls of one batch come in the order of their blocks, so the last one has the highest numbers.
 Result<void> CommittedStore::NoteUnrecorded(const SetPlace& place, std::uint64_t height) {
   std::string key = Key(kGapKind, kUnrecordedGap + CollectionKey(CollectionOf(place)));
-  const auto known = ReadGapRecord(*index_, key);
-  if (!known) return std::unexpected(known.error());
-  const std::pair both(std::max(known->first, height), std::max(known->second, place.block + 1));
-  if (both != *known) batch_.Put(std::move(key), VersionKey(both.first, both.second));
+  GRAPEVINE_ASSIGN(const auto& known, ReadGapRecord(*index_, key));
+  const std::pair both(std::max(known.first, height), std::max(known.second, place.block + 1));
+  if (both != known) batch_.Put(std::move(key), VersionKey(both.first, both.second));
   return {};
 }
 

@@ -23,9 +23,8 @@ constexpr std::size_t kMaxOpenChanges = 10'000;
 }  // namespace
 
 Result<std::string> CommittedStore::DamageMark() const {
-  auto mark = index_->Get(base::kDamageMark);
-  if (!mark) return std::unexpected(mark.error());
-  return std::move(*mark).value_or("");
+  GRAPEVINE_ASSIGN(auto&& mark, index_->Get(base::kDamageMark));
+  return std::move(mark).value_or("");
 }
 
 // A crash on the way leaves the earlier progress, so that all of this is done again.
@@ -90,19 +89,17 @@ Result<std::vector<std::string>> CommittedReader::ListSamples(std::uint64_t end)
 
 Result<bool> CommittedReader::CheckSnapshot(const follower::JudgedState& chain) const {
   if (chain.first_block() == 0) return false;
-  const auto ids = ListSamples(chain.first_block());
-  if (!ids) return std::unexpected(ids.error());
-  if (ids->empty()) return false;
+  GRAPEVINE_ASSIGN(const auto& ids, ListSamples(chain.first_block()));
+  if (ids.empty()) return false;
   if (chain.height() < chain.first_block()) {
     return base::Fail(base::ErrorCode::kUnavailable, "the world state does not have the snapshot yet");
   }
   std::size_t found = 0;
-  for (const std::string& id : *ids) {
-    const auto has = chain.HasTransaction(id);
-    if (!has) return std::unexpected(has.error());
-    if (*has) ++found;
+  for (const std::string& id : ids) {
+    GRAPEVINE_ASSIGN(const auto& has, chain.HasTransaction(id));
+    if (has) ++found;
   }
-  if (found > 0 || chain.beginning() == nullptr) return found == ids->size();
+  if (found > 0 || chain.beginning() == nullptr) return found == ids.size();
   return base::Fail(base::ErrorCode::kInvalid,
                     "it belongs to another network than the snapshot with which the channel was joined; rejoin with "
                     "the right snapshot, or remove the channel with its private data by `grapevine node unjoin`");
@@ -112,12 +109,10 @@ Result<void> CommittedStore::MendHeld(const FindEnd& find_end) {
   return WalkKeys(*index_, Key(kHeldKind, {}), [&](ByteView rest) -> Result<void> {
     const auto place = TakePlace(rest);
     if (!place) return {};
-    const auto rwset = Read(*place);
-    if (!rwset) return std::unexpected(rwset.error());
-    if (!*rwset) return {};
-    const auto end = find_end(*place);
-    if (!end) return std::unexpected(end.error());
-    return MendSet(*place, {.key_hashes = NamedKeyHashes(**rwset), .expires_with = *end});
+    GRAPEVINE_ASSIGN(const auto& rwset, Read(*place));
+    if (!rwset) return {};
+    GRAPEVINE_ASSIGN(const auto& end, find_end(*place));
+    return MendSet(*place, {.key_hashes = NamedKeyHashes(*rwset), .expires_with = end});
   });
 }
 
@@ -125,10 +120,9 @@ Result<void> CommittedStore::MendMissing() {
   return WalkKeys(*index_, Key(kMissingKind, {}), [&](ByteView rest) -> Result<void> {
     const auto place = TakeNewestFirst(rest);
     if (!place) return {};
-    const auto missing = FindMissing(*place);
-    if (!missing) return std::unexpected(missing.error());
-    if (!*missing) return {};
-    return MendSet(*place, (*missing)->facts);
+    GRAPEVINE_ASSIGN(const auto& missing, FindMissing(*place));
+    if (!missing) return {};
+    return MendSet(*place, missing->facts);
   });
 }
 
@@ -137,7 +131,7 @@ Result<void> CommittedStore::MendSet(const SetPlace& place, const SetFacts& fact
   Describe(place, facts);
   if (HasPurges(place)) {
     Result<void> looked_up;
-    if (auto trimmed = Trim(place, PurgedKeysOf(place, looked_up), 0); !trimmed) return trimmed;
+    GRAPEVINE_TRY(Trim(place, PurgedKeysOf(place, looked_up), 0));
     if (!looked_up) return looked_up;
   }
   return batch_.changes.size() < kMaxOpenChanges ? Result<void>() : index_->Write(std::exchange(batch_, {}), false);

@@ -45,9 +45,9 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const 
     if (!place) return Undecodable("the end of a set");
     batch_.Delete(key);
     if (!places.insert(*place).second) continue;
-    if (auto done = ExpireSet(*place, key_hashes, block, find_renewed); !done) return std::unexpected(done.error());
+    GRAPEVINE_TRY(ExpireSet(*place, key_hashes, block, find_renewed));
   }
-  if (auto written = Write(); !written) return std::unexpected(written.error());
+  GRAPEVINE_TRY(Write());
   if (!entries.empty()) changes_.removal = std::max(changes_.removal, Removal::kExpiry);
   if (!more) expired_to_ = block;
   return more;
@@ -55,32 +55,29 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const 
 
 Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashes, std::uint64_t block,
                                        const FindRenewed& find_renewed) {
-  const auto held = Read(place);
-  if (!held) return std::unexpected(held.error());
-  const auto missing = FindMissing(place);
-  if (!missing) return std::unexpected(missing.error());
+  GRAPEVINE_ASSIGN(const auto& held, Read(place));
+  GRAPEVINE_ASSIGN(const auto& missing, FindMissing(place));
   // The removal of an awaited set is recorded too, so that after a restart queries fail instead of lacking its rows.
-  const bool has_readers = *held || (*missing && (*missing)->is_awaited);
-  const Result<SetFacts> renewed =
-      has_readers ? find_renewed(place, *held ? ByteView(**held) : ByteView()) : SetFacts();
+  const bool has_readers = held || (missing && missing->is_awaited);
+  const Result<SetFacts> renewed = has_readers ? find_renewed(place, held ? ByteView(*held) : ByteView()) : SetFacts();
   if (!renewed) return std::unexpected(renewed.error());
-  if (*missing) {
-    if (auto noted = NoteUnrecorded(place, (*missing)->facts.expires_with + 1); !noted) return noted;
+  if (missing) {
+    GRAPEVINE_TRY(NoteUnrecorded(place, missing->facts.expires_with + 1));
     EndMissing(place);
-    changes_.overtaken.push_back({.place = place, .whole_at = (*missing)->facts.expires_with + 1});
+    changes_.overtaken.push_back({.place = place, .whole_at = missing->facts.expires_with + 1});
   }
   std::set<ByteView> kept;
-  if (*held && renewed->expires_with > block) {
+  if (held && renewed->expires_with > block) {
     for (const ByteView hash : SplitHashes(renewed->key_hashes)) kept.insert(hash);
-    const std::string rest = WithoutKeys(**held, [&](ByteView hash) { return !kept.contains(hash); });
-    Replace(place, *held, rest, Removal::kExpiry);
+    const std::string rest = WithoutKeys(*held, [&](ByteView hash) { return !kept.contains(hash); });
+    Replace(place, held, rest, Removal::kExpiry);
     // A later state has renewed these values, so an earlier one may lack them.
     for (const WrittenValue& write : WrittenValuesOf(rest)) {
-      if (auto doubted = indexes_.Doubt(place, write.key, batch_); !doubted) return doubted;
+      GRAPEVINE_TRY(indexes_.Doubt(place, write.key, batch_));
     }
     Describe(place, *renewed);
-  } else if (*held || *missing) {  // Otherwise the set was lost, and has not been looked for yet.
-    Replace(place, *held, std::nullopt, Removal::kExpiry);
+  } else if (held || missing) {  // Otherwise the set was lost, and has not been looked for yet.
+    Replace(place, held, std::nullopt, Removal::kExpiry);
     ++UseOf(place).expired;
   }
   for (const ByteView hash : SplitHashes(key_hashes)) {
@@ -100,9 +97,8 @@ Result<void> CommittedStore::Purge(const std::vector<KeyPurge>& purges) {
   std::map<SetPlace, std::set<ByteView>> sets;
   for (const KeyPurge& purge : purges) {
     const SetPlace& at = purge.place;
-    const auto known = WasPurged(at, purge.key_hash);
-    if (!known) return std::unexpected(known.error());
-    if (!*known) {
+    GRAPEVINE_ASSIGN(const auto& known, WasPurged(at, purge.key_hash));
+    if (!known) {
       batch_.Put(Key(kPurgedKind, CollectionKey(CollectionOf(at)) + purge.key_hash),
                  VersionKey(at.block, at.transaction));
       CollectionUse& use = UseOf(at);
@@ -116,12 +112,12 @@ Result<void> CommittedStore::Purge(const std::vector<KeyPurge>& purges) {
     });
     if (!scanned) return scanned;
   }
-  if (auto written = Write(); !written) return written;
+  GRAPEVINE_TRY(Write());
   for (const auto& set : sets) {
     const auto goes = [&](ByteView hash) { return set.second.contains(hash); };
-    if (auto trimmed = Trim(set.first, goes, purges.back().place.block + 1); !trimmed) return trimmed;
+    GRAPEVINE_TRY(Trim(set.first, goes, purges.back().place.block + 1));
     for (const ByteView hash : set.second) batch_.Delete(Key(kKeyKind, NamedKey(set.first, hash)));
-    if (auto written = Write(); !written) return written;
+    GRAPEVINE_TRY(Write());
   }
   return {};
 }
@@ -174,8 +170,7 @@ Result<void> CommittedStore::ContinueRemovedSets(const std::shared_ptr<RemovedSe
 // `readers_below` may still have these keys; 0 means that the purge is not new.
 Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, std::uint64_t readers_below) {
   const auto held = Read(place);
-  const auto missing = held ? FindMissing(place) : std::unexpected(held.error());
-  if (!missing) return std::unexpected(missing.error());
+  GRAPEVINE_ASSIGN(const auto& missing, held ? FindMissing(place) : std::unexpected(held.error()));
   const std::string rest = *held ? WithoutKeys(**held, goes) : "";
   const std::string purged = *held && rest != **held ? SubtractSet(**held, rest) : "";
   if (!purged.empty() && readers_below > 0) {
@@ -185,21 +180,20 @@ Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, st
   }
   // A snapshot names only values, for which policies do not make up.
   std::string present;
-  if (*missing && (*missing)->hash.empty()) {
+  if (missing && missing->hash.empty()) {
     for (const std::string& hash : WrittenKeyHashes(rest)) present += hash;
-  } else if (*missing) {
+  } else if (missing) {
     present = NamedKeyHashes(rest);
   }
-  const auto is_whole = *missing ? LacksOnlyPurged(place, present, (*missing)->facts) : false;
-  if (!is_whole) return std::unexpected(is_whole.error());
-  if (*is_whole) EndMissing(place);
-  if (*missing && readers_below > place.block + 1) {
-    changes_.overtaken.push_back({.place = place, .whole_at = readers_below, .has_rest = !*is_whole});
-    if ((*missing)->is_awaited) NoteRemoval(place, readers_below);
-    if (auto noted = *is_whole ? NoteUnrecorded(place, readers_below) : Result<void>(); !noted) return noted;
+  GRAPEVINE_ASSIGN(const auto& is_whole, missing ? LacksOnlyPurged(place, present, missing->facts) : false);
+  if (is_whole) EndMissing(place);
+  if (missing && readers_below > place.block + 1) {
+    changes_.overtaken.push_back({.place = place, .whole_at = readers_below, .has_rest = !is_whole});
+    if (missing->is_awaited) NoteRemoval(place, readers_below);
+    GRAPEVINE_TRY(is_whole ? NoteUnrecorded(place, readers_below) : Result<void>());
   }
   // A set without keys is held only if it is whole.
-  const bool is_held = *missing ? *is_whole || !rest.empty() : held->has_value();
+  const bool is_held = missing ? is_whole || !rest.empty() : held->has_value();
   if (is_held && !purged.empty()) {
     Change(place, *held, rest, {.lost = purged}, Removal::kOther);
   } else {
@@ -248,9 +242,9 @@ void CommittedStore::ForgetPurge(const KeyPurge& purge) {
 }
 
 Result<bool> CommittedReader::WasPurged(const SetPlace& place, ByteView key_hash) const {
-  const auto last = index_->Get(Key(kPurgedKind, CollectionKey(CollectionOf(place)) + std::string(key_hash)));
-  if (!last) return std::unexpected(last.error());
-  return *last && **last >= VersionKey(place.block, place.transaction);
+  GRAPEVINE_ASSIGN(const auto& last,
+                   index_->Get(Key(kPurgedKind, CollectionKey(CollectionOf(place)) + std::string(key_hash))));
+  return last && *last >= VersionKey(place.block, place.transaction);
 }
 
 KeyTest CommittedStore::PurgedKeysOf(const SetPlace& place, Result<void>& error) const {

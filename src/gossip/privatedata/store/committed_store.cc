@@ -149,19 +149,16 @@ Result<std::optional<std::string>> CommittedReader::Read(const SetPlace& place) 
 }
 
 Result<Standing> CommittedReader::StandingOf(const SetPlace& place) const {
-  const auto held = Read(place);
-  if (!held) return std::unexpected(held.error());
-  if (*held) return Standing::kHeld;
-  const auto missing = FindMissing(place);
-  if (!missing) return std::unexpected(missing.error());
-  return *missing ? Standing::kMissing : Standing::kUnknown;
+  GRAPEVINE_ASSIGN(const auto& held, Read(place));
+  if (held) return Standing::kHeld;
+  GRAPEVINE_ASSIGN(const auto& missing, FindMissing(place));
+  return missing ? Standing::kMissing : Standing::kUnknown;
 }
 
 Result<std::optional<MissingRecord>> CommittedReader::FindMissing(const SetPlace& place) const {
-  const auto value = index_->Get(Key(kMissingKind, NewestFirstKey(place)));
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  auto record = DecodeMissing(**value);
+  GRAPEVINE_ASSIGN(const auto& value, index_->Get(Key(kMissingKind, NewestFirstKey(place))));
+  if (!value) return std::nullopt;
+  auto record = DecodeMissing(*value);
   if (!record) return Undecodable("a missing set");
   return record;
 }
@@ -219,28 +216,24 @@ Result<MissingRecords> CommittedReader::ListLaterMissing(const SetPlace& after, 
 
 Result<std::vector<SetPlace>> CommittedReader::MissingIn(std::uint64_t block) const {
   std::vector<SetPlace> places;
-  const auto scanned =
-      ScanBlock(*index_, Key(kMissingKind, {}), ~block,
-                [&](const SetPlace& place, ByteView, ByteView) { places.emplace_back(place).block = block; });
-  if (!scanned) return std::unexpected(scanned.error());
+  GRAPEVINE_TRY(ScanBlock(*index_, Key(kMissingKind, {}), ~block, [&](const SetPlace& place, ByteView, ByteView) {
+    places.emplace_back(place).block = block;
+  }));
   return places;
 }
 
 Result<GatherProgress> CommittedReader::ReadProgress() const {
-  const auto stored = index_->Get(Key(kProgressKind, {}));
-  if (!stored) return std::unexpected(stored.error());
-  return DecodeProgress(stored->value_or(""));
+  GRAPEVINE_ASSIGN(const auto& stored, index_->Get(Key(kProgressKind, {})));
+  return DecodeProgress(stored.value_or(""));
 }
 
 Result<std::optional<GatherProgress>> CommittedReader::FindLoss(std::uint64_t block) const {
-  const auto damage = index_->Get(base::kDamageMark);
-  if (!damage) return std::unexpected(damage.error());
-  auto progress = ReadProgress();
-  if (!progress) return std::unexpected(progress.error());
-  if (progress->damage != damage->value_or("")) return BeingRecovered();
-  if (block >= progress->lost_to) return std::nullopt;
-  if (*damage && progress->is_searching()) return BeingRecovered();
-  return std::move(*progress);
+  GRAPEVINE_ASSIGN(const auto& damage, index_->Get(base::kDamageMark));
+  GRAPEVINE_ASSIGN(auto&& progress, ReadProgress());
+  if (progress.damage != damage.value_or("")) return BeingRecovered();
+  if (block >= progress.lost_to) return std::nullopt;
+  if (damage && progress.is_searching()) return BeingRecovered();
+  return std::move(progress);
 }
 
 Result<void> CommittedReader::CheckPurgesHold(std::uint64_t block) const {
@@ -249,27 +242,22 @@ Result<void> CommittedReader::CheckPurgesHold(std::uint64_t block) const {
 }
 
 Result<void> CommittedReader::CheckNothingLost(std::uint64_t block) const {
-  const auto loss = FindLoss(block);
-  if (!loss) return std::unexpected(loss.error());
-  if (!*loss) return {};
-  const auto missing = MissingIn(block);
-  if (!missing) return std::unexpected(missing.error());
-  return (*loss)->is_searching() || !missing->empty() ? BeingRecovered() : Result<void>();
+  GRAPEVINE_ASSIGN(const auto& loss, FindLoss(block));
+  if (!loss) return {};
+  GRAPEVINE_ASSIGN(const auto& missing, MissingIn(block));
+  return loss->is_searching() || !missing.empty() ? BeingRecovered() : Result<void>();
 }
 
 Result<void> CommittedReader::CheckNothingLost(const CollectionName& collection) const {
-  const auto loss = FindLoss(0);
-  if (!loss) return std::unexpected(loss.error());
-  if (!*loss) return {};
-  const auto use = ReadUse(collection);
-  if (!use) return std::unexpected(use.error());
-  return (*loss)->is_searching() || use->missing > 0 ? BeingRecovered() : Result<void>();
+  GRAPEVINE_ASSIGN(const auto& loss, FindLoss(0));
+  if (!loss) return {};
+  GRAPEVINE_ASSIGN(const auto& use, ReadUse(collection));
+  return loss->is_searching() || use.missing > 0 ? BeingRecovered() : Result<void>();
 }
 
 Result<CollectionUse> CommittedReader::ReadUse(const CollectionName& collection) const {
-  const auto use = index_->Get(Key(kUseKind, CollectionKey(collection)));
-  if (!use) return std::unexpected(use.error());
-  return DecodeUse(use->value_or(""));
+  GRAPEVINE_ASSIGN(const auto& use, index_->Get(Key(kUseKind, CollectionKey(collection))));
+  return DecodeUse(use.value_or(""));
 }
 
 // ---- Writing
@@ -282,14 +270,12 @@ Result<void> CommittedStore::Load() {
   uses_.clear();
   changed_uses_.clear();
   batch_ = {};
-  const auto progress = index_->Get(Key(kProgressKind, {}));
-  if (!progress) return std::unexpected(progress.error());
-  if (*progress) progress_ = DecodeProgress(**progress);
-  const auto garbage = index_->Get(Key(kGarbageKind, {}));
-  if (!garbage) return std::unexpected(garbage.error());
+  GRAPEVINE_ASSIGN(const auto& progress, index_->Get(Key(kProgressKind, {})));
+  if (progress) progress_ = DecodeProgress(*progress);
+  GRAPEVINE_ASSIGN(const auto& garbage, index_->Get(Key(kGarbageKind, {})));
   garbage_.reset();
-  if (*garbage) {
-    ByteView value = **garbage;
+  if (garbage) {
+    ByteView value = *garbage;
     const auto blocks = TakeVersion(value);
     if (!blocks) return Undecodable("the blocks of removed sets");
     garbage_ = BlockRange{blocks->first, blocks->second};
@@ -309,7 +295,7 @@ Result<void> CommittedStore::Load() {
   });
   if (!scanned) return scanned;
   if (!good) return Undecodable("the use of a collection");
-  if (auto loaded = indexes_.Load(!uses_.empty()); !loaded) return loaded;
+  GRAPEVINE_TRY(indexes_.Load(!uses_.empty()));
   if (!changed_uses_.empty()) indexes_.Rebuild();  // An earlier release has written sets.
   if (garbage_) indexes_.NoteGarbageEverywhere();
   loaded_ = true;
@@ -412,8 +398,7 @@ void CommittedStore::EndMissing(const SetPlace& place, bool has_arrived) {
 }
 
 Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const SetFacts& facts, bool was_missing) {
-  const auto part = was_missing ? Read(place) : std::nullopt;
-  if (!part) return std::unexpected(part.error());
+  GRAPEVINE_ASSIGN(const auto& part, was_missing ? Read(place) : std::nullopt);
   Result<void> looked_up;
   const std::string content =
       HasPurges(place) ? WithoutKeys(rwset, PurgedKeysOf(place, looked_up)) : std::string(rwset);
@@ -423,16 +408,15 @@ Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const S
   } else {
     Describe(place, facts);
   }
-  Replace(place, *part, content);
+  Replace(place, part, content);
   return {};
 }
 
 Result<bool> CommittedStore::Miss(const SetPlace& place, const MissingRecord& record) {
   if (HasPurges(place)) {
-    const auto nothing_left = LacksOnlyPurged(place, {}, record.facts);
-    if (!nothing_left) return nothing_left;
-    if (*nothing_left) {
-      if (auto held = Hold(place, {}, record.facts, false); !held) return std::unexpected(held.error());
+    GRAPEVINE_ASSIGN(const auto& nothing_left, LacksOnlyPurged(place, {}, record.facts));
+    if (nothing_left) {
+      GRAPEVINE_TRY(Hold(place, {}, record.facts, false));
       return false;
     }
   }
@@ -452,11 +436,10 @@ Result<void> CommittedStore::EndWaits(const std::vector<SetPlace>& places) {
     const Result<std::vector<SetPlace>> sets = ended.chaincode.empty() ? MissingIn(ended.block) : std::vector{ended};
     if (!sets) return std::unexpected(sets.error());
     for (const SetPlace& place : *sets) {
-      auto record = FindMissing(place);
-      if (!record) return std::unexpected(record.error());
-      if (!*record) continue;
-      (*record)->is_awaited = false;
-      batch_.Put(Key(kMissingKind, NewestFirstKey(place)), EncodeMissing(**record));
+      GRAPEVINE_ASSIGN(auto&& record, FindMissing(place));
+      if (!record) continue;
+      record->is_awaited = false;
+      batch_.Put(Key(kMissingKind, NewestFirstKey(place)), EncodeMissing(*record));
     }
   }
   return places.empty() ? Result<void>() : Write();

@@ -63,7 +63,7 @@ base::Result<void> Compact(base::KeyValueIndex& index, const std::string& channe
     ranges.assign(1, all);
   }
   for (const auto& [first, end] : ranges) {
-    if (auto compacted = index.Compact(first, end); !compacted) return compacted;
+    GRAPEVINE_TRY(index.Compact(first, end));
   }
   return {};
 }
@@ -74,9 +74,8 @@ base::Result<std::uint64_t> ErasePartOfCopy(base::KeyValueIndex& index, bool beg
   auto* const copied = dynamic_cast<CopiedIndex*>(&index);
   if (copied != nullptr && begins_round) parts_left = copied->CountParts();
   if (copied == nullptr || parts_left == 0) return 0;
-  const auto has_more = copied->EraseNextPart();
-  if (!has_more) return std::unexpected(has_more.error());
-  return *has_more ? parts_left - 1 : 0;
+  GRAPEVINE_ASSIGN(const auto& has_more, copied->EraseNextPart());
+  return has_more ? parts_left - 1 : 0;
 }
 
 }  // namespace

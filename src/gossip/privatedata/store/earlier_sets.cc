@@ -70,14 +70,13 @@ Result<EarlierLedgers> EarlierSets::ReadLedgers() const {
 }
 
 Result<std::string> EarlierSets::AddLedger(const EarlierLedger& ledger, base::IndexBatch& batch) const {
-  const auto known = ReadLedgers();
-  if (!known) return std::unexpected(known.error());
+  GRAPEVINE_ASSIGN(const auto& known, ReadLedgers());
   wire::FieldWriter writer;
   writer.Integer(1, ledger.height).Bytes(2, ledger.last_hash).Integer(3, ledger.purged_to);
   for (const std::string& transaction : ledger.transactions) writer.Element(4, transaction);
   std::string record = writer.Take();
   std::string id = crypto::Sha256(record).ToString();
-  while (known->contains(id)) id = crypto::Sha256(id).ToString();
+  while (known.contains(id)) id = crypto::Sha256(id).ToString();
   batch.Put(prefix_ + kEarlierLedgerKind + id, std::move(record));
   return id;
 }

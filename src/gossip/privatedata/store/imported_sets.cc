@@ -39,10 +39,9 @@ Result<void> ImportedSets::Clear() const {
 }
 
 Result<std::uint64_t> ImportedSets::Position() const {
-  const auto value = index_.Get(prefix_ + kImportPositionKind);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return 0;
-  ByteView rest = **value;
+  GRAPEVINE_ASSIGN(const auto& value, index_.Get(prefix_ + kImportPositionKind));
+  if (!value) return 0;
+  ByteView rest = *value;
   const auto version = TakeVersion(rest);
   return version ? version->first : 0;
 }
@@ -52,10 +51,9 @@ void ImportedSets::SetPosition(std::uint64_t block, base::IndexBatch& batch) con
 }
 
 Result<std::uint64_t> ImportedSets::ComparedHeight(ByteView damage) const {
-  const auto value = index_.Get(prefix_ + kImportPositionKind + kComparedValuesEnd);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return 0;
-  ByteView rest = **value;
+  GRAPEVINE_ASSIGN(const auto& value, index_.Get(prefix_ + kImportPositionKind + kComparedValuesEnd));
+  if (!value) return 0;
+  ByteView rest = *value;
   const auto version = TakeVersion(rest);
   return version && rest == damage ? version->first : 0;
 }
@@ -65,9 +63,8 @@ void ImportedSets::SetComparedHeight(std::uint64_t height, ByteView damage, base
 }
 
 Result<bool> ImportedSets::Has(const SetPlace& place) const {
-  const auto rwset = index_.Get(prefix_ + kImportedKind + PlaceKey(place));
-  if (!rwset) return std::unexpected(rwset.error());
-  return rwset->has_value();
+  GRAPEVINE_ASSIGN(const auto& rwset, index_.Get(prefix_ + kImportedKind + PlaceKey(place)));
+  return rwset.has_value();
 }
 
 Result<std::optional<std::uint64_t>> ImportedSets::FindBlock(std::uint64_t first) const {
@@ -76,9 +73,8 @@ Result<std::optional<std::uint64_t>> ImportedSets::FindBlock(std::uint64_t first
 
 Result<std::map<SetPlace, std::string>> ImportedSets::Read(std::uint64_t block) const {
   std::map<SetPlace, std::string> sets;
-  const auto scanned = ScanBlock(index_, prefix_ + kImportedKind, block,
-                                 [&](const SetPlace& place, ByteView, ByteView rwset) { sets.emplace(place, rwset); });
-  if (!scanned) return std::unexpected(scanned.error());
+  GRAPEVINE_TRY(ScanBlock(index_, prefix_ + kImportedKind, block,
+                          [&](const SetPlace& place, ByteView, ByteView rwset) { sets.emplace(place, rwset); }));
   return sets;
 }
 

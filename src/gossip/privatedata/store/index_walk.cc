@@ -26,7 +26,7 @@ base::Result<void> WalkKeys(const base::KeyValueIndex& index, const std::string&
     });
     if (!scanned) return scanned;
     for (const std::string& key : keys) {
-      if (auto visited = visit(base::ByteView(key).substr(prefix.size())); !visited) return visited;
+      GRAPEVINE_TRY(visit(base::ByteView(key).substr(prefix.size())));
     }
     if (!keys.empty()) start = keys.back() + '\0';
   } while (keys.size() == kPageKeys);

@@ -88,7 +88,7 @@ base::Result<void> RemovedValues::Update() {
 }
 
 base::Result<std::optional<std::string>> RemovedValues::Find(base::ByteView key, base::ByteView value_hash) {
-  if (auto updated = Update(); !updated) return std::unexpected(updated.error());
+  GRAPEVINE_TRY(Update());
   while (by_key_.size() < values_.size()) by_key_.emplace(values_[by_key_.size()].key, values_[by_key_.size()].value);
   for (auto [write, end] = by_key_.equal_range(key); write != end; ++write) {
     if (crypto::Sha256(write->second).view() == value_hash) return std::string(write->second);

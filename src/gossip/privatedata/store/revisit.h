@@ -12,7 +12,7 @@ namespace grapevine::privatedata {
 // Records this durably for the blocks from `first` on. No gatherer of the channel may exist. It blocks on the disk, and
 // returns the store's errors.
 inline base::Result<void> RevisitBlocks(CommittedStore& store, std::uint64_t first) {
-  if (auto loaded = store.Load(); !loaded) return loaded;
+  GRAPEVINE_TRY(store.Load());
   GatherProgress progress = store.progress().value_or(GatherProgress());
   if (first >= progress.next) return {};
   progress.Revisit(first);

@@ -140,9 +140,8 @@ Result<std::optional<std::string>> TransientReader::Read(const std::string& id) 
 Result<void> TransientReader::ForEach(const std::function<Result<void>(const PushedSet&)>& visit) const {
   const std::string channel = prefix_.substr(0, prefix_.size() - 1);
   return WalkKeys(index_, prefix_ + kConfigKind, [&](ByteView id) -> Result<void> {
-    const auto set = ReadPushedSet(index_, channel, std::string(id));
-    if (!set) return std::unexpected(set.error());
-    return *set ? visit(**set) : Result<void>();
+    GRAPEVINE_ASSIGN(const auto& set, ReadPushedSet(index_, channel, std::string(id)));
+    return set ? visit(*set) : Result<void>();
   });
 }
 
@@ -173,12 +172,10 @@ Result<std::vector<std::string>> ListPushedSets(const base::KeyValueIndex& index
 
 Result<std::optional<PushedSet>> ReadPushedSet(const base::KeyValueIndex& index, const std::string& channel,
                                                const std::string& id) {
-  const auto config_record = index.Get(channel + '\0' + kConfigKind + id);
-  if (!config_record) return std::unexpected(config_record.error());
-  const auto content = index.Get(channel + '\0' + kContentKind + id);
-  if (!content) return std::unexpected(content.error());
-  if (!*config_record || !*content) return std::nullopt;
-  return AssembleSet(id, **config_record, **content);
+  GRAPEVINE_ASSIGN(const auto& config_record, index.Get(channel + '\0' + kConfigKind + id));
+  GRAPEVINE_ASSIGN(const auto& content, index.Get(channel + '\0' + kContentKind + id));
+  if (!config_record || !content) return std::nullopt;
+  return AssembleSet(id, *config_record, *content);
 }
 
 // ---- Writing
@@ -236,7 +233,7 @@ Result<void> TransientStore::MakeRoom(const AgeRecord& wanted, const wire::PkiId
   const bool has_room = fits();
   base::IndexBatch batch;
   for (const AgeRecord& record : abandoned) DeleteKeys(record, batch);
-  if (auto written = Write(batch, false); !written) return written;
+  GRAPEVINE_TRY(Write(batch, false));
   for (const AgeRecord& record : abandoned) Discount(record);
   if (has_room) return {};
   return Fail(ErrorCode::kExhausted,
@@ -265,9 +262,8 @@ Result<void> TransientStore::Load() {
   });
   if (!scanned) return scanned;
   if (!malformed.empty()) return Undecodable(base::ToHex(malformed));
-  const auto unerased = index_.Get(prefix_ + kUnerasedKind);
-  if (!unerased) return std::unexpected(unerased.error());
-  garbage_ = *unerased ? Garbage::kNew : Garbage::kNone;
+  GRAPEVINE_ASSIGN(const auto& unerased, index_.Get(prefix_ + kUnerasedKind));
+  garbage_ = unerased ? Garbage::kNew : Garbage::kNone;
   loaded_ = true;
   return {};
 }
@@ -303,9 +299,7 @@ Result<bool> TransientStore::TakeGarbage(bool earlier_is_gone) {
 Result<crypto::Digest> TransientStore::CheckConfig(const PushedSet& set) {
   const auto known = configs_.find(set.name.collection);
   if (known != configs_.end() && known->second.first == set.collection_configs.view()) return known->second.second;
-  if (const auto terms = ReadCollection(set.collection_configs, set.name.collection); !terms) {
-    return std::unexpected(terms.error());
-  }
+  GRAPEVINE_TRY(ReadCollection(set.collection_configs, set.name.collection));
   const crypto::Digest digest = crypto::Sha256(set.collection_configs);
   if (set.collection_configs.size() > kMaxConfigBytes) return digest;
   if (configs_.size() >= kMaxConfigs) configs_.clear();
@@ -314,16 +308,14 @@ Result<crypto::Digest> TransientStore::CheckConfig(const PushedSet& set) {
 }
 
 Result<void> TransientStore::Put(const PushedSet& set, base::IndexBatch& batch, std::set<std::string>& added) {
-  if (auto good = CheckPrivateSet(set.rwset); !good) return good;
-  const auto config = CheckConfig(set);
-  if (!config) return std::unexpected(config.error());
-  const std::string id = NamePart(set.name) + crypto::Sha256(set.rwset).ToString() + config->ToString();
+  GRAPEVINE_TRY(CheckPrivateSet(set.rwset));
+  GRAPEVINE_ASSIGN(const auto& config, CheckConfig(set));
+  const std::string id = NamePart(set.name) + crypto::Sha256(set.rwset).ToString() + config.ToString();
   const std::string config_key = prefix_ + kConfigKind + id;
   if (added.contains(id)) return {};
   // Only the index can tell that a set is still stored: a repair may have left it out, and a purge a part of it.
-  const auto known = !records_ || records_->contains(id) ? index_.Get(config_key) : std::nullopt;
-  if (!known) return std::unexpected(known.error());
-  if (*known && ledger::VarintField(**known, 2) == set.rwset.size()) return {};
+  GRAPEVINE_ASSIGN(const auto& known, !records_ || records_->contains(id) ? index_.Get(config_key) : std::nullopt);
+  if (known && ledger::VarintField(*known, 2) == set.rwset.size()) return {};
   const AgeRecord record{.height = set.height,
                          .id = id,
                          .bytes = set.size() + kKeysOfSet * id.size(),
@@ -336,7 +328,7 @@ Result<void> TransientStore::Put(const PushedSet& set, base::IndexBatch& batch, 
   if (room && set.organization != wire::PkiId())
     room = MakeRoom(record, set.organization, kOrganizationParts, "organisation");
   if (room) room = MakeRoom(record, set.sender, kSenderParts, "sender");
-  if (room && *known) room = Remove(set.name, id, batch);
+  if (room && known) room = Remove(set.name, id, batch);
   if (!room) return room;
   added.insert(id);
   batch.Put(config_key, ConfigRecord(set, {}));
@@ -379,10 +371,9 @@ Result<std::vector<TransientStore::AgeRecord>> TransientStore::RecordsOf(const S
   });
   if (!scanned) return std::unexpected(scanned.error());
   for (const std::string& key : age_keys) {
-    const auto age = index_.Get(key);
-    if (!age) return std::unexpected(age.error());
-    auto record = ParseAgeRecord(ByteView(key).substr(prefix_.size() + 1), age->value_or(""));
-    if (!*age || !record) return Undecodable(base::ToHex(key));
+    GRAPEVINE_ASSIGN(const auto& age, index_.Get(key));
+    auto record = ParseAgeRecord(ByteView(key).substr(prefix_.size() + 1), age.value_or(""));
+    if (!age || !record) return Undecodable(base::ToHex(key));
     records.push_back(std::move(*record));
   }
   return records;
@@ -400,14 +391,13 @@ void TransientStore::Remove(const AgeRecord& record, base::IndexBatch& batch) {
 }
 
 Result<void> TransientStore::Remove(const SetName& name, ByteView id, base::IndexBatch& batch) {
-  const auto records = RecordsOf(name);
-  if (!records) return std::unexpected(records.error());
-  if (const auto own = std::ranges::find(*records, id, &AgeRecord::id); own != records->end()) Remove(*own, batch);
+  GRAPEVINE_ASSIGN(const auto& records, RecordsOf(name));
+  if (const auto own = std::ranges::find(records, id, &AgeRecord::id); own != records.end()) Remove(*own, batch);
   return {};
 }
 
 Result<void> TransientStore::Sweep(PurgeSweep& sweep, CommittedStore& committed, base::WallTime now) {
-  if (auto loaded = Load(); !loaded) return loaded;
+  GRAPEVINE_TRY(Load());
   const std::string kind = prefix_ + kConfigKind;
   std::vector<std::string> ids;
   std::size_t bytes = 0;
@@ -429,10 +419,9 @@ Result<void> TransientStore::SweepSet(const std::string& id, PurgeSweep& sweep, 
   const auto name = NameIn(id);
   if (!name || !committed.HasPurges({0, 0, name->chaincode, name->collection})) return {};
   const auto record = index_.Get(prefix_ + kConfigKind + id);
-  const auto content = record ? index_.Get(prefix_ + kContentKind + id) : record;
-  if (!content) return std::unexpected(content.error());
-  if (!*record || !*content) return {};
-  PushedSet set = *AssembleSet(id, **record, **content);
+  GRAPEVINE_ASSIGN(const auto& content, record ? index_.Get(prefix_ + kContentKind + id) : record);
+  if (!*record || !content) return {};
+  PushedSet set = *AssembleSet(id, **record, *content);
   std::map<ByteView, std::uint64_t> found_at;
   for (ByteView notes = ledger::BytesField(**record, 4); notes.size() > kSetHashBytes;) {
     const ByteView hash = std::exchange(notes, notes.substr(kSetHashBytes)).substr(0, kSetHashBytes);
@@ -465,34 +454,30 @@ Result<void> TransientStore::SweepSet(const std::string& id, PurgeSweep& sweep, 
 }
 
 Result<std::size_t> TransientStore::Drop(const SetName& name, ByteView kept_hash) {
-  if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(Load());
   if (use_.sets == 0) return 0;
-  const auto records = RecordsOf(name);
-  if (!records) return std::unexpected(records.error());
+  GRAPEVINE_ASSIGN(const auto& records, RecordsOf(name));
   base::IndexBatch batch;
   std::size_t dropped = 0;
-  for (const AgeRecord& record : *records) {
+  for (const AgeRecord& record : records) {
     if (ByteView(record.id).substr(NamePart(name).size()).starts_with(kept_hash)) continue;
     Remove(record, batch);
     ++dropped;
   }
-  if (auto written = Write(batch, false); !written) return std::unexpected(written.error());
+  GRAPEVINE_TRY(Write(batch, false));
   return dropped;
 }
 
 Result<TransientStore::Taken> TransientStore::Take(const SetName& name, ByteView hash, base::IndexBatch& batch) {
-  if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(Load());
   Taken taken;
   if (use_.sets == 0) return taken;
-  const auto records = RecordsOf(name);
-  if (!records) return std::unexpected(records.error());
-  for (const AgeRecord& record : *records) {
+  GRAPEVINE_ASSIGN(const auto& records, RecordsOf(name));
+  for (const AgeRecord& record : records) {
     if (!ByteView(record.id).substr(NamePart(name).size()).starts_with(hash)) {
       ++taken.wrong;
     } else if (!taken.content) {
-      auto content = index_.Get(prefix_ + kContentKind + record.id);
-      if (!content) return std::unexpected(content.error());
-      taken.content = std::move(*content);
+      GRAPEVINE_ASSIGN(taken.content, index_.Get(prefix_ + kContentKind + record.id));
     }
     Remove(record, batch);
   }
@@ -503,9 +488,8 @@ Result<void> TransientStore::KeepBareContent(std::uint64_t height) {
   base::IndexBatch batch;
   auto walked = WalkKeys(index_, prefix_ + kContentKind, [&](ByteView id) -> Result<void> {
     const std::string key = prefix_ + kConfigKind + std::string(id);
-    const auto config = index_.Get(key);
-    if (!config) return std::unexpected(config.error());
-    if (!*config) batch.Put(key, wire::FieldWriter().Integer(3, height).Take());
+    GRAPEVINE_ASSIGN(const auto& config, index_.Get(key));
+    if (!config) batch.Put(key, wire::FieldWriter().Integer(3, height).Take());
     return {};
   });
   return walked ? Write(batch, false) : walked;
@@ -514,26 +498,23 @@ Result<void> TransientStore::KeepBareContent(std::uint64_t height) {
 Result<void> TransientStore::Mend() {
   loaded_ = false;
   if (auto* const copied = dynamic_cast<CopiedIndex*>(&index_)) {
-    if (auto restored = copied->RestorePushed(); !restored) return restored;
+    GRAPEVINE_TRY(copied->RestorePushed());
   }
   base::IndexBatch batch;
   auto mended = WalkKeys(index_, prefix_ + kConfigKind, [&](ByteView rest) -> Result<void> {
     const std::string id(rest);
-    const auto found = index_.Get(prefix_ + kConfigKind + id);
-    if (!found) return std::unexpected(found.error());
-    const std::string config = found->value_or("");
+    GRAPEVINE_ASSIGN(const auto& found, index_.Get(prefix_ + kConfigKind + id));
+    const std::string config = found.value_or("");
     const std::string age_key = AgeKey(prefix_, HeightIn(config)) + id;
-    const auto content = index_.Get(prefix_ + kContentKind + id);
-    if (!content) return std::unexpected(content.error());
-    if (!*content) {
+    GRAPEVINE_ASSIGN(const auto& content, index_.Get(prefix_ + kContentKind + id));
+    if (!content) {
       batch.Delete(prefix_ + kConfigKind + id);
       batch.Delete(age_key);
       return {};
     }
-    const auto age = index_.Get(age_key);
-    if (!age) return std::unexpected(age.error());
-    const std::uint64_t bytes = config.size() + (*content)->size() + kKeysOfSet * id.size();
-    if (!*age) batch.Put(age_key, wire::FieldWriter().Integer(1, bytes).Take());  // nobody knows who has sent it
+    GRAPEVINE_ASSIGN(const auto& age, index_.Get(age_key));
+    const std::uint64_t bytes = config.size() + content->size() + kKeysOfSet * id.size();
+    if (!age) batch.Put(age_key, wire::FieldWriter().Integer(1, bytes).Take());  // nobody knows who has sent it
     return {};
   });
   for (const char kind : {kContentKind, kAgeKind}) {
@@ -541,9 +522,8 @@ Result<void> TransientStore::Mend() {
     mended = WalkKeys(index_, prefix_ + kind, [&](ByteView rest) -> Result<void> {
       ByteView id = rest;
       const auto height = kind == kAgeKind ? ledger::TakeOrderPreserving(id) : std::nullopt;
-      const auto config = index_.Get(prefix_ + kConfigKind + std::string(id));
-      if (!config) return std::unexpected(config.error());
-      if (!*config || (height && *height != HeightIn(**config))) batch.Delete(prefix_ + kind + std::string(rest));
+      GRAPEVINE_ASSIGN(const auto& config, index_.Get(prefix_ + kConfigKind + std::string(id)));
+      if (!config || (height && *height != HeightIn(*config))) batch.Delete(prefix_ + kind + std::string(rest));
       return {};
     });
   }
@@ -551,7 +531,7 @@ Result<void> TransientStore::Mend() {
 }
 
 Result<bool> TransientStore::Purge(std::uint64_t height) {
-  if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
+  GRAPEVINE_TRY(Load());
   if (height <= lowest_height_) return false;
   const std::string kind = prefix_ + kAgeKind;
   base::IndexBatch batch;
@@ -568,7 +548,7 @@ Result<bool> TransientStore::Purge(std::uint64_t height) {
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
-  if (auto written = Write(batch, false); !written) return std::unexpected(written.error());
+  GRAPEVINE_TRY(Write(batch, false));
   for (const AgeRecord& record : old) Discount(record);
   if (!more) lowest_height_ = height;
   return more;

@@ -39,11 +39,10 @@ std::optional<ValueCatalog::Index> DecodeCatalogIndex(ByteView encoded) {
 
 base::Result<std::optional<ValueCatalog>> ReadValueCatalog(const base::KeyValueIndex& store,
                                                            const std::string& channel) {
-  const auto stored = store.Get(channel + kCatalogKind);
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& stored, store.Get(channel + kCatalogKind));
+  if (!stored) return std::nullopt;
   ValueCatalog catalog;
-  wire::FieldReader reader(**stored);
+  wire::FieldReader reader(*stored);
   while (reader.Next()) {
     if (reader.field().IsVarint(1)) catalog.min_height = reader.field().integer;
     if (!reader.field().IsBytes(2)) continue;

@@ -73,11 +73,10 @@ void IndexGarbage::Add(const IndexGarbage& other) {
 
 Result<void> ValueIndexes::Load(bool has_sets) {
   *this = ValueIndexes(*store_, prefix_);
-  const auto stored = ReadValueCatalog(*store_, prefix_);
-  if (!stored) return std::unexpected(stored.error());
-  catalog_ = stored->value_or(ValueCatalog{.indexes = {{.phase = Phase::kComplete}}});
-  is_catalog_changed_ = !*stored;
-  if (!*stored && has_sets) Rebuild();
+  GRAPEVINE_ASSIGN(const auto& stored, ReadValueCatalog(*store_, prefix_));
+  catalog_ = stored.value_or(ValueCatalog{.indexes = {{.phase = Phase::kComplete}}});
+  is_catalog_changed_ = !stored;
+  if (!stored && has_sets) Rebuild();
   if (!has_sets) unchecked_from_.reset();
   for (ValueCatalog::Index& index : catalog_.indexes) {
     if (index.name.is_by_key() || index.name == CopiesIndex()) continue;
@@ -206,9 +205,8 @@ Result<void> ValueIndexes::Continue(base::IndexBatch& batch, IndexWork& work) {
   work.has_more = true;
   is_catalog_changed_ = true;
   if (index->phase == Phase::kBuilding) return BuildPart(*index, batch, work);
-  const auto is_removed = RemovePart(index->name, batch, work);
-  if (!is_removed) return std::unexpected(is_removed.error());
-  if (*is_removed) indexes.erase(index);
+  GRAPEVINE_ASSIGN(const auto& is_removed, RemovePart(index->name, batch, work));
+  if (is_removed) indexes.erase(index);
   if (indexes.empty()) indexes.emplace_back();
   return {};
 }
@@ -279,9 +277,8 @@ Result<void> ValueIndexes::IndexSet(const std::vector<std::vector<std::string>>&
                                     ByteView rwset, base::IndexBatch& batch) {
   std::vector<WrittenValue> writes;
   for (const WrittenValue& write : WrittenValuesOf(rwset)) {
-    const auto is_kept = HasEntry(place, write.key);
-    if (!is_kept) return std::unexpected(is_kept.error());
-    if (*is_kept) writes.push_back(write);
+    GRAPEVINE_ASSIGN(const auto& is_kept, HasEntry(place, write.key));
+    if (is_kept) writes.push_back(write);
   }
   for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, columns, rwset.size())) {
     batch.Put(std::move(entry.key), std::move(entry.value));
@@ -290,9 +287,8 @@ Result<void> ValueIndexes::IndexSet(const std::vector<std::vector<std::string>>&
 }
 
 Result<bool> ValueIndexes::HasEntry(const SetPlace& place, ByteView key) const {
-  const auto entry = store_->Get(KeyEntryOf(prefix_, place, key));
-  if (!entry) return std::unexpected(entry.error());
-  return entry->has_value();
+  GRAPEVINE_ASSIGN(const auto& entry, store_->Get(KeyEntryOf(prefix_, place, key)));
+  return entry.has_value();
 }
 
 }  // namespace grapevine::privatedata

@@ -68,16 +68,14 @@ Result<ValuesByKey> ReadValuesOfSet(const base::KeyValueIndex& store, const std:
                                     const std::set<std::string, std::less<>>& keys) {
   ValuesByKey values;
   for (const std::string& key : keys) {
-    auto copy = ReadCopiedValue(store, channel, place, key);
-    if (!copy) return std::unexpected(copy.error());
-    if (!*copy) break;
-    values.emplace_back(key, std::move(**copy));
+    GRAPEVINE_ASSIGN(auto&& copy, ReadCopiedValue(store, channel, place, key));
+    if (!copy) break;
+    values.emplace_back(key, std::move(*copy));
   }
   if (values.size() == keys.size()) return values;
   values.clear();
-  const auto rwset = store.Get(channel + kHeldKind + PlaceKey(place));
-  if (!rwset) return std::unexpected(rwset.error());
-  for (const WrittenValue& write : WrittenValuesOf(*rwset ? ByteView(**rwset) : ByteView())) {
+  GRAPEVINE_ASSIGN(const auto& rwset, store.Get(channel + kHeldKind + PlaceKey(place)));
+  for (const WrittenValue& write : WrittenValuesOf(rwset ? ByteView(*rwset) : ByteView())) {
     if (keys.contains(write.key)) values.emplace_back(write.key, write.value);
   }
   return values;
@@ -118,9 +116,8 @@ std::optional<std::vector<std::size_t>> ValueIndexes::ListOutdatedKeys() const {
 
 Result<void> ValueIndexes::Doubt(const SetPlace& place, ByteView key, base::IndexBatch& batch) const {
   std::string entry = KeyEntryOf(prefix_, place, key);
-  const auto stored = store_->Get(entry);
-  if (!stored) return std::unexpected(stored.error());
-  auto content = *stored ? DecodeEntryContent(**stored) : std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& stored, store_->Get(entry));
+  auto content = stored ? DecodeEntryContent(*stored) : std::nullopt;
   if (!content || content->mark != ValueMark::kTrusted) return {};
   content->mark = ValueMark::kDoubted;
   batch.Put(std::move(entry), EncodeEntryContent(*content));
@@ -135,16 +132,15 @@ Result<void> ValueIndexes::Prune(const follower::JudgedState& chain, std::uint64
   if (unchecked_from_ && waiting < kMaxOutdatedRecords) {
     // The sets stay unchecked while the world state is not open.
     const auto state = chain.Freeze();
-    const auto has_more = state ? FindOutdated(**state, batch) : false;
-    if (!has_more) return std::unexpected(has_more.error());
-    if (*has_more) work.has_more = true;
+    GRAPEVINE_ASSIGN(const auto& has_more, state ? FindOutdated(**state, batch) : false);
+    if (has_more) work.has_more = true;
   }
   for (std::size_t deleted = 0; !outdated_.empty() && outdated_.front().height <= oldest_reader;
        outdated_.pop_front()) {
     if (waiting >= kMaxOutdatedRecords || deleted >= kRecordsOfPruningPart) work.has_more = true;
     if (deleted >= kRecordsOfPruningPart) break;
     deleted += outdated_.front().records;
-    if (auto done = DeleteOutdated(outdated_.front(), batch); !done) return done;
+    GRAPEVINE_TRY(DeleteOutdated(outdated_.front(), batch));
   }
   return {};
 }
@@ -171,15 +167,13 @@ Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state, base
       unchecked_from_ = PlaceKey(place);
       break;
     }
-    const auto rwset = store_->Get(prefix_ + kHeldKind + PlaceKey(place));
-    if (!rwset) return std::unexpected(rwset.error());
+    GRAPEVINE_ASSIGN(const auto& rwset, store_->Get(prefix_ + kHeldKind + PlaceKey(place)));
     std::vector<ByteView> keys;
-    for (const WrittenValue& write : WrittenValuesOf(*rwset ? ByteView(**rwset) : ByteView())) {
+    for (const WrittenValue& write : WrittenValuesOf(rwset ? ByteView(*rwset) : ByteView())) {
       part.Spend(kBytesOfValueRecord + write.value.size());
       keys.push_back(write.key);
     }
-    if (auto checked = CheckSet(state, place, keys, seen, outdated, batch); !checked)
-      return std::unexpected(checked.error());
+    GRAPEVINE_TRY(CheckSet(state, place, keys, seen, outdated, batch));
     outdated.checked.insert(prefix + PlaceKey(place));
     ++outdated.records;
   }
@@ -197,7 +191,7 @@ Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const Se
     std::string start = ValueEntryStart(prefix, key);
     if (!seen.contains(start)) indexed.emplace(std::move(start), IndexedKey{.key = key});
   }
-  if (auto found = FindIndexedVersions(*store_, state.height(), indexed); !found) return found;
+  GRAPEVINE_TRY(FindIndexedVersions(*store_, state.height(), indexed));
   const auto place_of = [&](const state::Version& version) {
     return SetPlace{version.block, version.transaction, place.chaincode, place.collection};
   };
@@ -211,19 +205,19 @@ Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const Se
     if (is_new && one.trusted.empty()) continue;
     seen.insert(start);
     const auto key_hash = crypto::Sha256(one.key);
-    const auto known = state.Get(state::HashedNamespace(place.chaincode, place.collection), key_hash.view());
-    if (!known) return std::unexpected(known.error());
-    if (*known && (*known)->version == own) is_valid = true;
+    GRAPEVINE_ASSIGN(const auto& known,
+                     state.Get(state::HashedNamespace(place.chaincode, place.collection), key_hash.view()));
+    if (known && known->version == own) is_valid = true;
     // Another set may have the value if the last transaction wrote only metadata, or if its set is missing.
     Result<bool> is_decided = true;
-    if (*known && std::erase(one.versions, (*known)->version) == 0) {
-      is_decided = HasEntry(place_of((*known)->version), one.key);
+    if (known && std::erase(one.versions, known->version) == 0) {
+      is_decided = HasEntry(place_of(known->version), one.key);
     }
     if (!is_decided) return std::unexpected(is_decided.error());
     for (const auto& [version, value_hash] : one.trusted) {
-      const bool is_wrong = *known && (*known)->version == version && (*known)->value != value_hash.view();
+      const bool is_wrong = known && known->version == version && known->value != value_hash.view();
       if (*is_decided && !is_wrong) continue;
-      if (auto doubted = Doubt(place_of(version), one.key, batch); !doubted) return doubted;
+      GRAPEVINE_TRY(Doubt(place_of(version), one.key, batch));
     }
     if (!*is_decided) continue;
     for (const state::Version& version : one.versions) outdated.keys[place_of(version)].emplace(one.key);
@@ -237,15 +231,14 @@ Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const Se
 Result<void> ValueIndexes::DeleteOutdated(const Outdated& outdated, base::IndexBatch& batch) {
   for (const auto& set : outdated.keys) {
     const SetPlace& place = set.first;
-    const auto values = ReadValuesOfSet(*store_, prefix_, place, set.second);
-    if (!values) return std::unexpected(values.error());
-    if (values->empty()) continue;
+    GRAPEVINE_ASSIGN(const auto& values, ReadValuesOfSet(*store_, prefix_, place, set.second));
+    if (values.empty()) continue;
     std::vector<WrittenValue> writes;
-    for (const auto& [key, value] : *values) {
+    for (const auto& [key, value] : values) {
       const WrittenValue write{key, value};
       const std::string pruned = PrunedValueKey(prefix_, place, write);
       if (outdated.restored.contains(pruned)) {
-        if (auto doubted = Doubt(place, key, batch); !doubted) return doubted;
+        GRAPEVINE_TRY(Doubt(place, key, batch));
         continue;
       }
       batch.Put(pruned + VersionKey(place.block, place.transaction), {});
@@ -283,14 +276,13 @@ Result<void> ValueIndexes::Restore(const SetPlace& place, const std::vector<cons
     if (!scanned) return scanned;
   }
   for (const auto& set : key_hashes) {
-    const auto rwset = store_->Get(prefix_ + kHeldKind + PlaceKey(set.first));
-    if (!rwset) return std::unexpected(rwset.error());
-    if (!*rwset) continue;
-    std::vector<WrittenValue> values = WrittenValuesOf(**rwset);
+    GRAPEVINE_ASSIGN(const auto& rwset, store_->Get(prefix_ + kHeldKind + PlaceKey(set.first)));
+    if (!rwset) continue;
+    std::vector<WrittenValue> values = WrittenValuesOf(*rwset);
     std::erase_if(values,
                   [&](const WrittenValue& one) { return !set.second.contains(crypto::Sha256(one.key).view()); });
     for (ValueEntry& entry :
-         ValueEntriesOf(prefix_, set.first, values, ColumnsOf(place), (*rwset)->size(), ValueMark::kDoubted)) {
+         ValueEntriesOf(prefix_, set.first, values, ColumnsOf(place), rwset->size(), ValueMark::kDoubted)) {
       batch.Put(std::move(entry.key), std::move(entry.value));
     }
   }

@@ -102,21 +102,19 @@ base::Handle DockerChaincodes::Launch(const std::shared_ptr<const Package>& pack
 }
 
 Result<void> DockerChaincodes::StartContainer(const std::shared_ptr<Attempt>& attempt) {
-  const auto port = open_port_();
-  if (!port) return std::unexpected(port.error());
+  GRAPEVINE_ASSIGN(const auto& port, open_port_());
   ChaincodeStart& start = attempt->start;
-  start.peer_address = port->setup.address;
-  start.uses_tls = port->setup.authority != nullptr;
+  start.peer_address = port.setup.address;
+  start.uses_tls = port.setup.authority != nullptr;
   ContainerPlan plan{.name = ContainerName(configuration_, start.package_id),
                      .settings = ChaincodeSettings(configuration_, start),
                      .archive = {},
                      .folder = "/"};
   base::Bytes certificate;
   if (start.uses_tls) {
-    const auto issued = port->setup.authority->IssueForClient();
-    if (!issued) return std::unexpected(issued.error());
-    const auto identity = rpc::TlsIdentity::FromPem(issued->certificate, issued->key);
-    auto files = WriteTar(ChaincodeTlsFiles(issued->certificate, issued->key, port->setup.authority->certificate()));
+    GRAPEVINE_ASSIGN(const auto& issued, port.setup.authority->IssueForClient());
+    const auto identity = rpc::TlsIdentity::FromPem(issued.certificate, issued.key);
+    auto files = WriteTar(ChaincodeTlsFiles(issued.certificate, issued.key, port.setup.authority->certificate()));
     if (!identity || !files) return std::unexpected(identity ? files.error() : identity.error());
     certificate = (*identity)->certificate();
     plan.archive = base::Bytes(std::move(*files));
@@ -126,7 +124,7 @@ Result<void> DockerChaincodes::StartContainer(const std::shared_ptr<Attempt>& at
   }
   const std::weak_ptr weak(attempt);
   attempt->registration =
-      port->registrations.Expect(start.package_id, certificate, [weak](std::unique_ptr<chaincode::HeldStream> stream) {
+      port.registrations.Expect(start.package_id, certificate, [weak](std::unique_ptr<chaincode::HeldStream> stream) {
         const auto registered = weak.lock();
         registered->stream = stream.get();
         stream->Hold(base::Handle([registered] {

@@ -28,9 +28,8 @@ constexpr std::size_t kMaxRefusalBytes = 2000;
 
 // Reads the files for each call, so that renewed ones count at once. Blocks on the disk.
 Result<rpc::TlsClientConfig> ReadDockerTls(const config::DockerConfig& config) {
-  const auto authority = encoding::DecodeFile(ReadFile(config.tls_ca_file, "vm.docker.tls.ca.file"));
-  if (!authority) return std::unexpected(authority.error());
-  const auto trust = rpc::TlsTrust::FromPem({*authority});
+  GRAPEVINE_ASSIGN(const auto& authority, encoding::DecodeFile(ReadFile(config.tls_ca_file, "vm.docker.tls.ca.file")));
+  const auto trust = rpc::TlsTrust::FromPem({authority});
   if (!trust) return base::Wrap(trust.error(), "vm.docker.tls.ca.file '{}'", config.tls_ca_file);
   std::shared_ptr<const rpc::TlsIdentity> identity;
   if (!config.tls_cert_file.empty()) {
@@ -68,10 +67,9 @@ Result<DockerEndpoint> ParseDockerEndpoint(const config::DockerConfig& config) {
   const bool uses_tls = config.tls_enabled || scheme == "https";
   if (place.ends_with('/')) place.pop_back();
   if (!place.contains(':') || place.ends_with(']')) place += uses_tls ? ":2376" : ":2375";
-  if (auto checked = config::CheckEndpoint(place); !checked) return std::unexpected(checked.error());
-  auto address = rpc::SplitEndpoint(place);
-  if (!address) return std::unexpected(address.error());
-  return DockerEndpoint{.socket_path = {}, .address = std::move(*address), .uses_tls = uses_tls};
+  GRAPEVINE_TRY(config::CheckEndpoint(place));
+  GRAPEVINE_ASSIGN(auto&& address, rpc::SplitEndpoint(place));
+  return DockerEndpoint{.socket_path = {}, .address = std::move(address), .uses_tls = uses_tls};
 }
 
 // Reads the files for TLS, finds the daemon's addresses, connects to one after the other, and exchanges the messages.

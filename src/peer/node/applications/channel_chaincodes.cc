@@ -34,15 +34,13 @@ void LogChanges(const base::Logger& log, const std::string& channel, const Invoc
 Result<ChannelPackages> ListChannelPackages(const follower::JudgedBlocks& blocks, const std::string& organization,
                                             const chaincode::PackageList& installed,
                                             const InvocableChaincodes& invocable) {
-  const auto defined = blocks.Chaincodes();
-  if (!defined) return std::unexpected(defined.error());
+  GRAPEVINE_ASSIGN(const auto& defined, blocks.Chaincodes());
   ChannelPackages packages;
-  for (const std::string& name : *defined) packages.try_emplace(name);
+  for (const std::string& name : defined) packages.try_emplace(name);
   for (const auto& [name, chaincode] : invocable) {
-    auto next =
-        endorsement::FindApprovedPackage(*blocks.state(), organization, installed, name, chaincode.sequence + 1);
-    if (!next) return std::unexpected(next.error());
-    packages[name] = {.executed = chaincode.package_id, .next = std::move(*next)};
+    GRAPEVINE_ASSIGN(auto&& next, endorsement::FindApprovedPackage(*blocks.state(), organization, installed, name,
+                                                                   chaincode.sequence + 1));
+    packages[name] = {.executed = chaincode.package_id, .next = std::move(next)};
   }
   return packages;
 }
@@ -88,12 +86,11 @@ void ChannelChaincodes::Look() {
         if (blocks.state() == nullptr || config == nullptr) {
           return base::Fail(ErrorCode::kUnavailable, "the world state is being built");
         }
-        auto invocable = endorsement::ListInvocable(*blocks.state(), *config, organization, *packages);
-        if (!invocable) return std::unexpected(invocable.error());
-        auto indexed =
-            has_indexes ? ListChannelPackages(blocks, organization, *packages, *invocable) : ChannelPackages();
-        if (!indexed) return std::unexpected(indexed.error());
-        return Listed{std::move(*invocable), std::move(*indexed),
+        GRAPEVINE_ASSIGN(auto&& invocable,
+                         endorsement::ListInvocable(*blocks.state(), *config, organization, *packages));
+        GRAPEVINE_ASSIGN(auto&& indexed, has_indexes ? ListChannelPackages(blocks, organization, *packages, invocable)
+                                                     : ChannelPackages());
+        return Listed{std::move(invocable), std::move(indexed),
                       ReadChannelNeeds(*blocks.state(), config, organization)};
       },
       [this, sources](Result<Listed> listed) {

@@ -23,10 +23,9 @@ base::Result<std::vector<std::string>> ReadEarlierPackages(const chaincode::Read
   std::vector<std::string> packages;
   for (std::int64_t sequence = committed - 1; sequence > 0 && committed - sequence <= kMaxEarlierSequences;
        --sequence) {
-    auto package = chaincode::ReadPackageHash(hashes, name, sequence);
-    if (!package) return std::unexpected(package.error());
-    if (*package == chaincode::HashOfPackageValue("")) break;
-    if (*package) packages.push_back(std::move(**package));
+    GRAPEVINE_ASSIGN(auto&& package, chaincode::ReadPackageHash(hashes, name, sequence));
+    if (package == chaincode::HashOfPackageValue("")) break;
+    if (package) packages.push_back(std::move(*package));
   }
   return packages;
 }
@@ -138,32 +137,27 @@ base::Result<ChannelNeeds> ReadChannelNeeds(const state::StateReader& state, msp
       });
   if (!scanned) return std::unexpected(scanned.error());
   if (!HasCurrentLifecycle(**needs.config)) return needs;
-  const auto definitions = endorsement::ListDefinitions(state);
-  if (!definitions) return std::unexpected(definitions.error());
+  GRAPEVINE_ASSIGN(const auto& definitions, endorsement::ListDefinitions(state));
   const std::string approvals = state::HashedNamespace(
       validation::kLifecycleNamespace, std::string(validation::kImplicitCollectionPrefix) + organization);
   const chaincode::ReadKey hashes = [&](const std::string& key) -> base::Result<std::optional<std::string>> {
-    const auto stored = state.Get(approvals, crypto::Sha256(key).view());
-    if (!stored) return std::unexpected(stored.error());
-    return *stored ? std::optional((*stored)->value) : std::nullopt;
+    GRAPEVINE_ASSIGN(const auto& stored, state.Get(approvals, crypto::Sha256(key).view()));
+    return stored ? std::optional(stored->value) : std::nullopt;
   };
-  for (const auto& [name, definition] : *definitions) {
-    const auto mismatches = chaincode::FindMismatches(hashes, name, definition.sequence, definition.parameters);
-    if (!mismatches) return std::unexpected(mismatches.error());
-    auto package = chaincode::ReadPackageHash(hashes, name, definition.sequence);
-    if (!package) return std::unexpected(package.error());
-    const bool is_given_up = *package == chaincode::HashOfPackageValue("");
-    if (!mismatches->empty() || is_given_up) package->reset();
-    auto earlier = ReadEarlierPackages(hashes, name, is_given_up ? 0 : definition.sequence);
-    if (!earlier) return std::unexpected(earlier.error());
-    auto next_package = chaincode::ReadPackageHash(hashes, name, definition.sequence + 1);
-    if (!next_package) return std::unexpected(next_package.error());
+  for (const auto& [name, definition] : definitions) {
+    GRAPEVINE_ASSIGN(const auto& mismatches,
+                     chaincode::FindMismatches(hashes, name, definition.sequence, definition.parameters));
+    GRAPEVINE_ASSIGN(auto&& package, chaincode::ReadPackageHash(hashes, name, definition.sequence));
+    const bool is_given_up = package == chaincode::HashOfPackageValue("");
+    if (!mismatches.empty() || is_given_up) package.reset();
+    GRAPEVINE_ASSIGN(auto&& earlier, ReadEarlierPackages(hashes, name, is_given_up ? 0 : definition.sequence));
+    GRAPEVINE_ASSIGN(auto&& next_package, chaincode::ReadPackageHash(hashes, name, definition.sequence + 1));
     needs.chaincodes[name] = {.validation_plugin = definition.parameters.validation.validation_plugin(),
                               .endorsement_plugin = definition.parameters.endorsement.endorsement_plugin(),
-                              .package_hash = std::move(*package),
-                              .next_package_hash = std::move(*next_package),
+                              .package_hash = std::move(package),
+                              .next_package_hash = std::move(next_package),
                               .sequence = definition.sequence,
-                              .earlier_package_hashes = std::move(*earlier)};
+                              .earlier_package_hashes = std::move(earlier)};
   }
   return needs;
 }

@@ -41,9 +41,8 @@ Result<void> CheckHas(const ledger::BlockStore& store, const std::string& folder
 
 // Opens a ledger that has the block `first`: an empty ledger gets it, another one must have it already.
 Result<StoredChannel> OpenWithFirst(ChannelHost& host, const std::string& name, const base::Bytes& first) {
-  const auto parsed = msp::ParseBlock(first);
-  if (!parsed) return std::unexpected(parsed.error());
-  const msp::BlockHeader& header = parsed->header;
+  GRAPEVINE_ASSIGN(const auto& parsed, msp::ParseBlock(first));
+  const msp::BlockHeader& header = parsed.header;
   const std::uint64_t number = header.number;
   ledger::ChainStart start;
   if (number > 0) start = {.first_block = number, .previous_hash = std::string(header.previous_hash)};
@@ -142,18 +141,17 @@ std::vector<msp::ChannelConfigPtr> ChannelTable::Configs() const {
 // ---- At the start of the peer
 
 Result<void> ChannelTable::Open(bool in_background) {
-  const auto stored = host_->ListChannels();
-  if (!stored) return std::unexpected(stored.error());
-  left_out_ = stored->left_out;
-  paused_ = stored->paused;
+  GRAPEVINE_ASSIGN(const auto& stored, host_->ListChannels());
+  left_out_ = stored.left_out;
+  paused_ = stored.paused;
   for (const std::string& name : paused_) {
     log_.With("channel", name)
         .Warn("channel {0} is paused: stop the peer and run `grapevine node resume -c {0}` to take part again", name);
     PausedGauge(environment_.metrics, name).Set(1);
   }
-  for (const std::string& name : stored->joined) channels_[name].state = State::kQueued;
+  for (const std::string& name : stored.joined) channels_[name].state = State::kQueued;
   for (std::size_t i = 0; in_background && i < kLedgersOpenedAtATime; ++i) OpenNext();
-  for (const std::string& name : stored->joined) {
+  for (const std::string& name : stored.joined) {
     if (!in_background) OpenNow(name);
   }
   return {};
@@ -340,7 +338,7 @@ void ChannelTable::FinishJoin(const std::string& name, const Result<void>& outco
 // Takes up a stored channel, which fails if it has no configuration.
 Result<void> ChannelTable::Take(const std::string& name, Result<StoredChannel> stored) {
   if (!stored) return std::unexpected(std::move(stored.error()));
-  if (auto used = UseConfig(name, host_->Trust(name, *stored, Configs(), crypto_)); !used) return used;
+  GRAPEVINE_TRY(UseConfig(name, host_->Trust(name, *stored, Configs(), crypto_)));
   Entry& channel = channels_.at(name);
   GRAPEVINE_INVARIANT(channel.ledger == nullptr);
   channel.is_open = true;
@@ -390,8 +388,7 @@ void ChannelTable::TakePart(const std::string& name) {
                .ledger = *channel.ledger,
                .configuration = Describe(name),
                .apply = [this, name, &own = channel.config](const base::Bytes& block) -> Result<AppliedConfiguration> {
-                 const auto used = UseConfig(name, host_->Trust(name, block, {&own, 1}, crypto_));
-                 if (!used) return std::unexpected(used.error());
+                 GRAPEVINE_TRY(UseConfig(name, host_->Trust(name, block, {&own, 1}, crypto_)));
                  return Describe(name);
                },
                .committed = {},
@@ -427,7 +424,7 @@ void ChannelTable::SetDeclaredOrderers(const std::string& name, const std::vecto
 Result<void> ChannelTable::Leave(const std::string& name) {
   if (!IsIn(name) && left_out_.contains(name)) return Dismiss(name);
   if (!IsIn(name)) return NotIn(name);
-  if (auto marked = host_->MarkLeft(name); !marked) return marked;
+  GRAPEVINE_TRY(host_->MarkLeft(name));
   return Drop(name);
 }
 

@@ -37,9 +37,8 @@ Result<std::vector<delivery::OrdererAddress>> LoadDeclaredOrderers(
     const config::DeclaredChannel& declared, decltype(DeclarationHost::read_authorities) read_authorities) {
   std::vector<std::string> authorities;
   if (!declared.ca_certs_file.empty()) {
-    auto text = read_authorities(declared.ca_certs_file);
-    if (!text) return std::unexpected(text.error());
-    authorities.push_back(std::move(*text));
+    GRAPEVINE_ASSIGN(auto&& text, read_authorities(declared.ca_certs_file));
+    authorities.push_back(std::move(text));
   }
   std::vector<delivery::OrdererAddress> orderers;
   for (const base::Endpoint& endpoint : declared.orderers) orderers.push_back({endpoint, authorities});
@@ -167,13 +166,11 @@ void Declarations::ReadOrigin(Entry& entry) {
       entry,
       [declared = *entry.channel, files = &host_.files, read_file = host_.read_file]() -> Result<Origin> {
         if (declared.block.empty()) {
-          const auto info = follower::ReadSnapshotInfo({.files = files, .folder = declared.snapshot});
-          if (!info) return std::unexpected(info.error());
-          return Origin{.channel = info->channel, .number = info->last_block, .hash = info->last_block_hash};
+          GRAPEVINE_ASSIGN(const auto& info, follower::ReadSnapshotInfo({.files = files, .folder = declared.snapshot}));
+          return Origin{.channel = info.channel, .number = info.last_block, .hash = info.last_block_hash};
         }
-        auto block = read_file(declared.block, "the block");
-        if (!block) return std::unexpected(block.error());
-        auto origin = ParseOrigin(base::Bytes(std::move(*block)));
+        GRAPEVINE_ASSIGN(auto&& block, read_file(declared.block, "the block"));
+        auto origin = ParseOrigin(base::Bytes(std::move(block)));
         if (!origin) return base::Wrap(origin.error(), "'{}'", declared.block);
         return origin;
       },

@@ -53,7 +53,7 @@ Orderer::Orderer(PeerHost host, OrdererOptions options)
 
 Result<std::unique_ptr<Orderer>> Orderer::Open(PeerHost host, OrdererOptions options) {
   std::unique_ptr<Orderer> orderer(new Orderer(host, std::move(options)));
-  if (const auto started = orderer->Start(); !started) return std::unexpected(started.error());
+  GRAPEVINE_TRY(orderer->Start());
   return orderer;
 }
 

@@ -75,9 +75,8 @@ class TokenKeys {
                                           std::string& obstacle) {
     const crypto::Digest digest = crypto::Sha256("Grapevine looks for the key of a certificate");
     for (const std::string& id : ids) {
-      const auto objects = login_->FindPrivateKeys(id);
-      if (!objects) return std::unexpected(objects.error());
-      for (const Object object : *objects) {
+      GRAPEVINE_ASSIGN(const auto& objects, login_->FindPrivateKeys(id));
+      for (const Object object : objects) {
         const auto halves = login_->Sign(object, digest.view());
         if (!halves && halves.error().code != ErrorCode::kNotFound) return std::unexpected(halves.error());
         const auto der = halves ? crypto::EncodeLowS(*halves, key.algorithm()) : halves;
@@ -108,11 +107,10 @@ class Pkcs11Device final : public TokenDevice {
   // Tokens end sessions of their own accord, so the first failure is only a reason to log in again.
   Result<std::string> Sign(const crypto::PublicKey& key, base::ByteView digest) override {
     for (bool is_last = false;; is_last = true) {
-      const auto keys = Current();
-      if (!keys) return std::unexpected(keys.error());
-      auto signature = (*keys)->Sign(key, digest);
+      GRAPEVINE_ASSIGN(const auto& keys, Current());
+      auto signature = keys->Sign(key, digest);
       if (signature || (is_last && signature.error().code == ErrorCode::kNotFound)) return signature;
-      Drop(*keys);
+      Drop(keys);
       if (is_last) return signature;
     }
   }
@@ -121,9 +119,8 @@ class Pkcs11Device final : public TokenDevice {
   Result<std::shared_ptr<TokenKeys>> Current() {
     const std::scoped_lock lock(mutex_);
     if (current_ != nullptr) return current_;
-    auto login = Pkcs11Login::Open(settings_, guard_);
-    if (!login) return std::unexpected(login.error());
-    current_ = std::make_shared<TokenKeys>(std::move(*login), settings_);
+    GRAPEVINE_ASSIGN(auto&& login, Pkcs11Login::Open(settings_, guard_));
+    current_ = std::make_shared<TokenKeys>(std::move(login), settings_);
     return current_;
   }
 

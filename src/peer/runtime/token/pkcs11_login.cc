@@ -62,10 +62,9 @@ Result<std::shared_ptr<Pkcs11Login>> Pkcs11Login::Open(const config::Pkcs11Keys&
   if (const auto loaded = login->Load(settings.library); !loaded) {
     return base::Wrap(loaded.error(), "peer.BCCSP.PKCS11.Library '{}' cannot be used", settings.library);
   }
-  const auto slot = login->FindSlot();
-  if (!slot) return std::unexpected(slot.error());
-  login->slot_ = slot->id;
-  if (const auto in = login->LogIn(*slot, settings.pin, guard); !in) return std::unexpected(in.error());
+  GRAPEVINE_ASSIGN(const auto& slot, login->FindSlot());
+  login->slot_ = slot.id;
+  GRAPEVINE_TRY(login->LogIn(slot, settings.pin, guard));
   return login;
 }
 
@@ -77,11 +76,10 @@ Pkcs11Login::~Pkcs11Login() {
 }
 
 Result<void> Pkcs11Login::Load(const std::string& library) {
-  const auto path = LocateLibrary(library);
-  if (!path) return std::unexpected(path.error());
+  GRAPEVINE_ASSIGN(const auto& path, LocateLibrary(library));
   const std::scoped_lock lock(LibraryMutex());
   p11_kit_be_quiet();
-  module_ = p11_kit_module_load(path->c_str(), 0);
+  module_ = p11_kit_module_load(path.c_str(), 0);
   if (module_ == nullptr) return Fail(ErrorCode::kInvalid, "it is not a PKCS #11 library");
   const CK_RV status = p11_kit_module_initialize(module_);
   is_initialized_ = status == CKR_OK;
@@ -183,11 +181,10 @@ Result<Pkcs11Login::Session> Pkcs11Login::TakeSession() {
 
 template <typename Use>
 auto Pkcs11Login::InSession(Use use) -> decltype(use(Session())) {
-  const auto session = TakeSession();
-  if (!session) return std::unexpected(session.error());
-  auto result = use(*session);
+  GRAPEVINE_ASSIGN(const auto& session, TakeSession());
+  auto result = use(session);
   const std::scoped_lock lock(mutex_);
-  idle_.push_back(*session);
+  idle_.push_back(session);
   --busy_;
   session_returned_.notify_all();
   return result;

@@ -18,20 +18,18 @@ base::Result<void> CheckWriter(const msp::ChannelConfig& config, const msp::Sign
 }
 
 base::Result<void> CheckOrganization(const msp::Msp& organization, const msp::SignedData& request, bool any_member) {
-  const auto parsed = msp::ParseSerializedIdentity(request.identity);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (parsed->msp_id != organization.id()) {
+  GRAPEVINE_ASSIGN(const auto& parsed, msp::ParseSerializedIdentity(request.identity));
+  if (parsed.msp_id != organization.id()) {
     return base::Fail(base::ErrorCode::kDenied, "the client is not of {}", organization.id());
   }
-  const auto identity = organization.Deserialize(parsed->id_bytes);
-  if (!identity) return std::unexpected(identity.error());
+  GRAPEVINE_ASSIGN(const auto& identity, organization.Deserialize(parsed.id_bytes));
   common::MSPRole role;
   role.set_msp_identifier(organization.id());
   role.set_role(any_member ? common::MSPRole::MEMBER : common::MSPRole::ADMIN);
   common::MSPPrincipal principal;
   principal.set_principal(role.SerializeAsString());
-  if (auto allowed = organization.CheckPrincipal(**identity, principal); !allowed) return allowed;
-  return (*identity)->Verify(request.data, request.signature);
+  GRAPEVINE_TRY(organization.CheckPrincipal(*identity, principal));
+  return identity->Verify(request.data, request.signature);
 }
 
 }  // namespace grapevine::services

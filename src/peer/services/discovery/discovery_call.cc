@@ -230,12 +230,11 @@ void DiscoveryCall::AnswerAboutChannel(const discovery::Query& query, DiscoveryC
 void DiscoveryCall::DescribeChannel(DiscoveryChannel& channel) {
   pending_ = channel.judged.ReadState(
       [](const state::StateReader& state) -> Result<base::Bytes> {
-        const auto envelope = state.Get({}, state::kConfigurationKey);
-        if (!envelope) return std::unexpected(envelope.error());
-        auto network = DescribeNetwork(*envelope ? base::ByteView((*envelope)->value) : base::ByteView());
-        if (!network) return std::unexpected(network.error());
+        GRAPEVINE_ASSIGN(const auto& envelope, state.Get({}, state::kConfigurationKey));
+        GRAPEVINE_ASSIGN(auto&& network,
+                         DescribeNetwork(envelope ? base::ByteView(envelope->value) : base::ByteView()));
         discovery::QueryResult result;
-        *result.mutable_config_result() = std::move(*network);
+        *result.mutable_config_result() = std::move(network);
         return base::Bytes(result.SerializeAsString());
       },
       [this](const Result<base::Bytes>& result) {

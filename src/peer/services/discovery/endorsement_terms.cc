@@ -26,25 +26,22 @@ class TermsReader {
         policies_(config, msp::PolicyVersions::kAll) {}
 
   Result<void> Add(const protos::ChaincodeCall& call) {
-    const auto found = Find(call.name());
-    if (!found) return std::unexpected(found.error());
-    const ChaincodeDefinition& definition = **found;
+    GRAPEVINE_ASSIGN(const auto& found, Find(call.name()));
+    const ChaincodeDefinition& definition = *found;
     const bool is_lifecycle = call.name() == validation::kLifecycleNamespace;
     terms_.chaincodes.push_back({.name = call.name(), .version = is_lifecycle ? "1" : definition.version});
-    const auto own = is_lifecycle ? policies_.Lifecycle() : PolicyOf(definition);
-    if (!own) return std::unexpected(own.error());
+    GRAPEVINE_ASSIGN(const auto& own, is_lifecycle ? policies_.Lifecycle() : PolicyOf(definition));
 
     std::vector<PolicyPtr> needed;
-    if (call.collection_names().empty()) needed.push_back(*own);
+    if (call.collection_names().empty()) needed.push_back(own);
     for (const std::string& collection : call.collection_names()) {
-      const auto policy = AddCollection(call, definition, collection, *own);
-      if (!policy) return std::unexpected(policy.error());
-      needed.push_back(*policy);
+      GRAPEVINE_ASSIGN(const auto& policy, AddCollection(call, definition, collection, own));
+      needed.push_back(policy);
     }
-    if (call.disregard_namespace_policy()) std::erase(needed, *own);
+    if (call.disregard_namespace_policy()) std::erase(needed, own);
     for (const std::string& policy : call.key_policies()) {
       // A key whose policy was removed falls back to the chaincode's policy.
-      needed.push_back(policy.empty() ? *own : policies_.Signature(policy));
+      needed.push_back(policy.empty() ? own : policies_.Signature(policy));
     }
     if (needed.empty()) {
       return Fail(ErrorCode::kInvalid, "the policy of chaincode '{}' is disregarded, and no other is named",
@@ -59,11 +56,9 @@ class TermsReader {
   }
 
   Result<void> Guard(const CollectionName& guarded) {
-    const auto definition = Find(guarded.chaincode);
-    if (!definition) return std::unexpected(definition.error());
-    const auto members = MembersOf(**definition, guarded);
-    if (!members) return std::unexpected(members.error());
-    terms_.readers.push_back(*members);
+    GRAPEVINE_ASSIGN(const auto& definition, Find(guarded.chaincode));
+    GRAPEVINE_ASSIGN(const auto& members, MembersOf(*definition, guarded));
+    terms_.readers.push_back(members);
     return {};
   }
 
@@ -94,9 +89,8 @@ class TermsReader {
   // Adds a collection, and returns the policy that writes to it must satisfy.
   Result<PolicyPtr> AddCollection(const protos::ChaincodeCall& call, const ChaincodeDefinition& definition,
                                   const std::string& collection, const PolicyPtr& own) {
-    const auto members = MembersOf(definition, {.chaincode = call.name(), .collection = collection});
-    if (!members) return members;
-    if (!call.no_private_reads()) terms_.readers.push_back(*members);
+    GRAPEVINE_ASSIGN(const auto& members, MembersOf(definition, {.chaincode = call.name(), .collection = collection}));
+    if (!call.no_private_reads()) terms_.readers.push_back(members);
     const auto defined = definition.collections->find(collection);
     if (defined == definition.collections->end()) return policies_.ImplicitCollection(OwnerOf(collection));
     const std::string& policy = defined->second.endorsement_policy;
@@ -122,10 +116,10 @@ Result<EndorsementTerms> ReadEndorsementTerms(const protos::ChaincodeInterest& i
   if (interest.chaincodes().empty()) return Fail(ErrorCode::kInvalid, "an interest names no chaincode");
   TermsReader reader(state, config);
   for (const protos::ChaincodeCall& call : interest.chaincodes()) {
-    if (auto added = reader.Add(call); !added) return std::unexpected(added.error());
+    GRAPEVINE_TRY(reader.Add(call));
   }
   for (const CollectionName& collection : guarded) {
-    if (auto added = reader.Guard(collection); !added) return std::unexpected(added.error());
+    GRAPEVINE_TRY(reader.Guard(collection));
   }
   return reader.Take();
 }

@@ -19,10 +19,9 @@ namespace {
 
 base::Result<base::Bytes> EncodeResponse(const std::string& channel, ledger::BlockView& block, ResponseForm form) {
   if (form == ResponseForm::kFilteredBlock) {
-    auto filtered = FilterParsedBlock(channel, block);
-    if (!filtered) return std::unexpected(filtered.error());
+    GRAPEVINE_ASSIGN(auto&& filtered, FilterParsedBlock(channel, block));
     protos::DeliverResponse response;
-    *response.mutable_filtered_block() = std::move(*filtered);
+    *response.mutable_filtered_block() = std::move(filtered);
     return base::Bytes(response.SerializeAsString());
   }
   if (form == ResponseForm::kOrderedBlock || form == ResponseForm::kOrderedHeader) ledger::MakeOrdered(block);

@@ -80,13 +80,12 @@ base::Result<protos::FilteredBlock> FilterBlock(const std::string& channel, base
 }
 
 base::Result<protos::FilteredBlock> FilterParsedBlock(const std::string& channel, const ledger::BlockView& block) {
-  const auto codes = ledger::TransactionCodes(block);
-  if (!codes) return std::unexpected(codes.error());
+  GRAPEVINE_ASSIGN(const auto& codes, ledger::TransactionCodes(block));
   protos::FilteredBlock filtered;
   filtered.set_channel_id(channel);
   filtered.set_number(block.header.number);
-  for (std::size_t i = 0; i < codes->size(); ++i) {
-    if (auto transaction = FilterTransaction(block.transactions[i], (*codes)[i])) {
+  for (std::size_t i = 0; i < codes.size(); ++i) {
+    if (auto transaction = FilterTransaction(block.transactions[i], codes[i])) {
       *filtered.add_filtered_transactions() = std::move(*transaction);
     }
   }

@@ -51,11 +51,9 @@ base::Handle PrivateResponses::Encode(std::uint64_t first, std::uint64_t last, P
                                       Done<std::vector<base::Bytes>> done) {
   auto encode = [first, read_sets = std::move(read_sets)](
                     const ledger::BlockRun& run) mutable -> base::Result<std::vector<base::Bytes>> {
-    const auto sets = read_sets(first + run.blocks.size() - 1);
-    if (!sets) return std::unexpected(sets.error());
+    GRAPEVINE_ASSIGN(const auto& sets, read_sets(first + run.blocks.size() - 1));
     std::vector<base::Bytes> responses;
-    for (std::size_t i = 0; i < sets->size(); ++i)
-      responses.push_back(EncodeWithPrivateData(run.blocks[i], (*sets)[i]));
+    for (std::size_t i = 0; i < sets.size(); ++i) responses.push_back(EncodeWithPrivateData(run.blocks[i], sets[i]));
     return responses;
   };
   return EncodeRun<base::Bytes>(RunsOf(channel_), first, last, std::move(encode), std::move(done));

@@ -70,13 +70,12 @@ bool ReadActions(std::size_t position, base::ByteView transaction, GrowingRespon
 }  // namespace
 
 base::Result<BlockOutcomePtr> OutcomeOfView(const ledger::BlockView& view) {
-  const auto codes = ledger::TransactionCodes(view);
-  if (!codes) return std::unexpected(codes.error());
+  GRAPEVINE_ASSIGN(const auto& codes, ledger::TransactionCodes(view));
   auto outcome = std::make_shared<BlockOutcome>();
   outcome->number = view.header.number;
   GrowingResponses responses;
-  for (std::size_t i = 0; i < codes->size(); ++i) {
-    const auto code = static_cast<std::uint8_t>((*codes)[i]);
+  for (std::size_t i = 0; i < codes.size(); ++i) {
+    const auto code = static_cast<std::uint8_t>(codes[i]);
     const std::string id = ledger::TransactionId(view.transactions[i]);
     const bool writes_private_data = code == 0 && ReadActions(i, view.transactions[i], responses);
     if (!id.empty()) outcome->transactions.try_emplace(id, i, code, writes_private_data);
@@ -94,11 +93,10 @@ base::Result<BlockOutcomePtr> ReadOutcome(base::ByteView block) {
 }
 
 base::Result<BlockOutcomePtr> ReadOutcomeWithCodes(base::ByteView block, base::ByteView codes) {
-  auto view = ledger::ParseBlock(block);
-  if (!view) return std::unexpected(view.error());
-  view->metadata.resize(ledger::kTransactionsFilterSlot + 1);
-  view->metadata.back() = codes;
-  return OutcomeOfView(*view);
+  GRAPEVINE_ASSIGN(auto&& view, ledger::ParseBlock(block));
+  view.metadata.resize(ledger::kTransactionsFilterSlot + 1);
+  view.metadata.back() = codes;
+  return OutcomeOfView(view);
 }
 
 base::Bytes EventsFrom(const BlockOutcome& outcome, const std::string& chaincode, std::size_t position) {

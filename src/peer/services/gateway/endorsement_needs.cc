@@ -29,10 +29,9 @@ Result<std::vector<CollectionName>> WrittenCollections(base::Bytes payload) {
   base::Bytes extension = response ? payload.Slice(response->bytes[2]) : base::Bytes();
   const auto action = wire::ReadInPlace<protos::ChaincodeAction>(extension);
   if (!response || !action) return Fail(ErrorCode::kInvalid, "what was endorsed does not decode");
-  const auto results = state::ParseReadWriteSet(action->bytes[1]);
-  if (!results) return std::unexpected(results.error());
+  GRAPEVINE_ASSIGN(const auto& results, state::ParseReadWriteSet(action->bytes[1]));
   std::vector<CollectionName> written;
-  for (const state::NamespaceSet& name_space : results->namespaces) {
+  for (const state::NamespaceSet& name_space : results.namespaces) {
     for (const state::CollectionSet& collection : name_space.collections) {
       if (collection.writes.empty() && collection.metadata_writes.empty()) continue;
       written.push_back({.chaincode = std::string(name_space.name), .collection = std::string(collection.name)});
@@ -89,9 +88,7 @@ Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction,
   const protos::ChaincodeInterest interest = InterestOf(transaction);
   std::vector<CollectionName> guarded;
   if (transaction.has_transient_data) {
-    auto written = WrittenCollections(transaction.payload);
-    if (!written) return std::unexpected(written.error());
-    guarded = std::move(*written);
+    GRAPEVINE_ASSIGN(guarded, WrittenCollections(transaction.payload));
   }
   const auto plan = [&](const std::vector<CollectionName>& collections) -> Result<EndorsementPlan> {
     const auto terms = ReadEndorsementTerms(interest, state, config, collections);
@@ -100,7 +97,7 @@ Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction,
   };
   auto found = plan(guarded);
   if (found || guarded.empty()) return found;
-  if (auto unguarded = plan({}); !unguarded) return unguarded;
+  GRAPEVINE_TRY(plan({}));
   std::vector<std::string> names;
   for (const CollectionName& name : guarded) names.push_back(name.collection);
   return Fail(ErrorCode::kDenied,

@@ -60,9 +60,8 @@ base::Handle OutcomeReader::Begin(std::uint64_t first, std::uint64_t last) {
   if (const auto held = held_.extract(first)) {
     return channel_.ReadState(
         [first, block = held.mapped()](const follower::JudgedState& state) -> base::Result<Run> {
-          auto outcome = OutcomeOfHeldBlock(state, first, block);
-          if (!outcome) return std::unexpected(outcome.error());
-          return Run{std::move(*outcome)};
+          GRAPEVINE_ASSIGN(auto&& outcome, OutcomeOfHeldBlock(state, first, block));
+          return Run{std::move(outcome)};
         },
         complete);
   }
@@ -99,9 +98,8 @@ base::Handle OutcomeReader::FindCommit(const std::string& transaction, Done<Comm
   }
   return channel_.ReadState(
       [transaction](const follower::JudgedState& state) -> base::Result<Commit> {
-        const auto found = state.FindValidated(transaction);
-        if (!found) return std::unexpected(found.error());
-        return Commit{.block = found->block, .code = static_cast<std::uint8_t>(found->validation_code)};
+        GRAPEVINE_ASSIGN(const auto& found, state.FindValidated(transaction));
+        return Commit{.block = found.block, .code = static_cast<std::uint8_t>(found.validation_code)};
       },
       std::move(done));
 }

@@ -26,7 +26,7 @@ base::Result<std::optional<base::Bytes>> ReadContent(const base::Bytes& request)
   std::string others;
   for (wire::FieldReader reader(request); reader.Next();) {
     if (!reader.field().IsBytes(kRequestContent)) continue;
-    if (const auto part = wire::ReadFlat(reader.field().bytes); !part) return std::unexpected(part.error());
+    GRAPEVINE_TRY(wire::ReadFlat(reader.field().bytes));
     if (first) {
       others += reader.field().bytes;
     } else {
@@ -68,17 +68,16 @@ base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request, en
   auto content = ReadContent(request);
   if (!fields || !content) return Fail(ErrorCode::kInvalid, "the request is malformed");
   if (!*content) return Fail(ErrorCode::kInvalid, "a proposed transaction is required");
-  auto proposal = endorsement::ReadForm(**content);
-  if (!proposal) return std::unexpected(proposal.error());
-  if (call != nullptr) call->SetProposal(std::move(proposal->decoded));
+  GRAPEVINE_ASSIGN(auto&& proposal, endorsement::ReadForm(**content));
+  if (call != nullptr) call->SetProposal(std::move(proposal.decoded));
   const bool has_transient_data = HasTransientData(**content);
   std::vector<std::string> organizations;
   for (wire::FieldReader reader(request); reader.Next();) {
     if (reader.field().IsBytes(kRequestOrganizations)) organizations.emplace_back(reader.field().bytes);
   }
   return ProposalRequest{.signed_proposal = std::move(**content),
-                         .channel = std::move(proposal->channel),
-                         .chaincode = std::move(proposal->chaincode),
+                         .channel = std::move(proposal.channel),
+                         .chaincode = std::move(proposal.chaincode),
                          .organizations = std::move(organizations),
                          .has_transient_data = has_transient_data};
 }
@@ -92,7 +91,7 @@ base::Result<std::size_t> WeighProposalRequest(const base::Bytes& request) {
                 kMaxRequestFields);
   }
   if (request.size() <= endorsement::AdmittedCall::kSmallRequest) return request.size();
-  if (auto fits = CheckBytesBesideContent(request); !fits) return std::unexpected(fits.error());
+  GRAPEVINE_TRY(CheckBytesBesideContent(request));
   const auto content = ReadContent(request);
   if (!content || !*content) return request.size();  // ReadProposalRequest says what is wrong.
   const auto weight = endorsement::WeighProposal(**content);
@@ -100,7 +99,7 @@ base::Result<std::size_t> WeighProposalRequest(const base::Bytes& request) {
 }
 
 base::Result<SubmitRequest> ReadSubmitRequest(const base::Bytes& request) {
-  if (auto fits = CheckBytesBesideContent(request); !fits) return std::unexpected(fits.error());
+  GRAPEVINE_TRY(CheckBytesBesideContent(request));
   const auto fields = wire::ReadFlat(request, {kRequestId, kRequestChannel});
   const auto content = ReadContent(request);
   if (!fields || !content) return Fail(ErrorCode::kInvalid, "the submit request is malformed");

@@ -75,9 +75,8 @@ Result<std::string> GetChainInfo(const ChannelQuestion& question) {
       last != nullptr && state.height() == state.first_block()) {
     info.Bytes(2, last->last_block_hash).Bytes(3, last->previous_block_hash);
   } else {
-    const auto newest = state.ReadHashes(state.height() - 1);
-    if (!newest) return std::unexpected(newest.error());
-    info.Bytes(2, newest->own).Bytes(3, newest->previous);
+    GRAPEVINE_ASSIGN(const auto& newest, state.ReadHashes(state.height() - 1));
+    info.Bytes(2, newest.own).Bytes(3, newest.previous);
   }
   // common.BootstrappingSnapshotInfo: the last block that the snapshot stands for.
   if (state.first_block() > 0) info.Element(4, wire::FieldWriter().Integer(1, state.first_block() - 1).Take());
@@ -85,16 +84,14 @@ Result<std::string> GetChainInfo(const ChannelQuestion& question) {
 }
 
 Result<std::string> GetConfigBlock(const ChannelQuestion& question) {
-  const auto block = question.state.Read(question.config_number);
-  if (!block) return std::unexpected(block.error());
-  return block->ToString();
+  GRAPEVINE_ASSIGN(const auto& block, question.state.Read(question.config_number));
+  return block.ToString();
 }
 
 // Returns the common.Config of the world state: its block may precede the ledger.
 Result<std::string> GetChannelConfig(const ChannelQuestion& question) {
-  const auto envelope = question.state.Get({}, state::kConfigurationKey);
-  if (!envelope) return std::unexpected(envelope.error());
-  for (wire::FieldReader reader(*envelope ? base::ByteView((*envelope)->value) : base::ByteView()); reader.Next();) {
+  GRAPEVINE_ASSIGN(const auto& envelope, question.state.Get({}, state::kConfigurationKey));
+  for (wire::FieldReader reader(envelope ? base::ByteView(envelope->value) : base::ByteView()); reader.Next();) {
     if (reader.field().IsBytes(1)) return std::string(reader.field().bytes);
   }
   return Fail(ErrorCode::kCorrupt, "the channel has no configuration");

@@ -45,23 +45,21 @@ Result<json> TakeQueryRows(endorsement::RowSource& rows, const DirectQuery& quer
                            const endorsement::QueryReport& report) {
   json answer = {{"entries", json::array()}};
   for (std::size_t slices = 0, bytes = 0; slices < query.max_slices;) {
-    const auto is_ready = rows.Prepare();
-    if (!is_ready) return std::unexpected(is_ready.error());
-    if (!*is_ready) {
+    GRAPEVINE_ASSIGN(const auto& is_ready, rows.Prepare());
+    if (!is_ready) {
       if (++slices < query.usual_slices || resumption.empty()) continue;
       answer["bookmark"] = resumption;
       return answer;
     }
     const bool is_full = answer["entries"].size() >= query.max_rows || bytes >= query.max_bytes;
     const std::string bookmark = is_full ? rows.Bookmark().value_or("") : "";
-    const auto row = rows.Next();
-    if (!row) return std::unexpected(row.error());
-    if (*row && is_full) answer["bookmark"] = bookmark;
-    if (!*row || is_full) return answer;
-    bytes += (*row)->size();
+    GRAPEVINE_ASSIGN(const auto& row, rows.Next());
+    if (row && is_full) answer["bookmark"] = bookmark;
+    if (!row || is_full) return answer;
+    bytes += row->size();
     // The row is a queryresult.KV.
-    AddStateValue(ledger::BytesField(**row, 3),
-                  answer["entries"].emplace_back(json{{"key", ledger::BytesField(**row, 2)}}));
+    AddStateValue(ledger::BytesField(*row, 3),
+                  answer["entries"].emplace_back(json{{"key", ledger::BytesField(*row, 2)}}));
   }
   return Fail(ErrorCode::kExhausted,
               "the query was stopped after {} documents, because it has to sort or skip too many rows: {}",
@@ -77,14 +75,12 @@ Result<json> RunDirectQuery(const follower::JudgedState& state, const DirectQuer
                 kMaxDirectQueryBytes);
   }
   if (!wire::IsUtf8(query.text)) return Fail(ErrorCode::kInvalid, "the query is not UTF-8");
-  const auto defined = state.Chaincodes();
-  if (!defined) return std::unexpected(defined.error());
-  if (std::ranges::count(*defined, query.chaincode) == 0) {
+  GRAPEVINE_ASSIGN(const auto& defined, state.Chaincodes());
+  if (std::ranges::count(defined, query.chaincode) == 0) {
     return Fail(ErrorCode::kNotFound, "the channel defines no chaincode {:?}", query.chaincode);
   }
-  auto frozen = state.Freeze();
-  if (!frozen) return std::unexpected(frozen.error());
-  endorsement::Simulation simulation(std::move(*frozen), {});
+  GRAPEVINE_ASSIGN(auto&& frozen, state.Freeze());
+  endorsement::Simulation simulation(std::move(frozen), {});
   simulation.IgnoreReads();
   const auto report = std::make_shared<endorsement::QueryReport>();
   std::string resumption;

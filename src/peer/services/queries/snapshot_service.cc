@@ -61,15 +61,13 @@ void ListPendingSnapshots(const std::shared_ptr<base::UnaryCall>& call, Snapshot
 
 // Checks that an administrator has signed the request. Runs on a worker.
 Result<void> CheckRequest(const msp::Msp& own, const msp::SignedData& request, base::WallTime now) {
-  auto allowed = endorsement::CheckAdmin(own, request.identity, endorsement::SignedPart::kData);
-  if (!allowed) return allowed;
+  GRAPEVINE_TRY(endorsement::CheckAdmin(own, request.identity, endorsement::SignedPart::kData));
   const auto parsed = msp::ParseSerializedIdentity(request.identity);
-  const auto admin = own.Deserialize(parsed->id_bytes);
-  if (!admin) return std::unexpected(admin.error());
-  if (!(*admin)->Verify(request.data, request.signature)) {
+  GRAPEVINE_ASSIGN(const auto& admin, own.Deserialize(parsed->id_bytes));
+  if (!admin->Verify(request.data, request.signature)) {
     return Fail(ErrorCode::kDenied, "The signature is invalid");
   }
-  if ((*admin)->not_after() < now) return Fail(ErrorCode::kDenied, "client identity expired");
+  if (admin->not_after() < now) return Fail(ErrorCode::kDenied, "client identity expired");
   return {};
 }
 

@@ -36,9 +36,8 @@ std::string Serialize(const json& answer) { return answer.dump(-1, ' ', false, j
 
 // The value itself, as the chaincode sees it; empty if there is no such key.
 Result<std::string> GetValue(const StateCall& question) {
-  const auto value = question.state.Get(question.arguments[0], question.arguments[1]);
-  if (!value) return std::unexpected(value.error());
-  return *value ? (*value)->value : std::string();
+  GRAPEVINE_ASSIGN(const auto& value, question.state.Get(question.arguments[0], question.arguments[1]));
+  return value ? value->value : std::string();
 }
 
 Result<std::size_t> ParseLimit(const std::string& argument) {
@@ -49,14 +48,14 @@ Result<std::size_t> ParseLimit(const std::string& argument) {
 
 Result<std::string> GetRange(const StateCall& question) {
   const auto& arguments = question.arguments;
-  const auto limit = arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries);
-  if (!limit) return std::unexpected(limit.error());
+  GRAPEVINE_ASSIGN(const auto& limit,
+                   arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries));
   json entries = json::array();
   json next;
   std::size_t bytes = 0;
   const auto scanned = question.state.Scan(arguments[0], arguments[1], arguments[2],
                                            [&](base::ByteView key, const state::StoredValue& value) {
-                                             if (entries.size() == *limit || bytes > kMaxEntryBytes) {
+                                             if (entries.size() == limit || bytes > kMaxEntryBytes) {
                                                next = key;
                                                return false;
                                              }
@@ -76,10 +75,9 @@ Result<std::string> GetRange(const StateCall& question) {
 }
 
 Result<std::string> GetHistory(const StateCall& question) {
-  const auto history = question.state.ReadHistory(question.arguments[0], question.arguments[1]);
-  if (!history) return std::unexpected(history.error());
+  GRAPEVINE_ASSIGN(const auto& history, question.state.ReadHistory(question.arguments[0], question.arguments[1]));
   json changes = json::array();
-  for (const validation::KeyChange& change : history->changes) {
+  for (const validation::KeyChange& change : history.changes) {
     json described = DescribeVersion(change.version);
     described["id"] = change.transaction_id;
     if (change.seconds) described["seconds"] = *change.seconds;
@@ -87,28 +85,27 @@ Result<std::string> GetHistory(const StateCall& question) {
     if (change.value) AddStateValue(*change.value, described);
     changes.push_back(std::move(described));
   }
-  return Serialize({{"history", std::move(changes)}, {"historyComplete", history->is_complete}});
+  return Serialize({{"history", std::move(changes)}, {"historyComplete", history.is_complete}});
 }
 
 Result<std::string> AnswerRichQuery(const StateCall& question) {
   const auto& arguments = question.arguments;
-  const auto limit = arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries);
-  if (!limit) return std::unexpected(limit.error());
+  GRAPEVINE_ASSIGN(const auto& limit,
+                   arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries));
   const auto answer = RunDirectQuery(question.state, {.chaincode = arguments[0],
                                                       .text = arguments[1],
                                                       .bookmark = arguments.size() > 2 ? arguments[2] : "",
                                                       .indexes = question.indexes,
-                                                      .max_rows = *limit});
+                                                      .max_rows = limit});
   if (!answer) return std::unexpected(answer.error());
   return Serialize(*answer);
 }
 
 // Returns a protos.ChaincodeQueryResponse, for explorers that know no other way to list chaincodes.
 Result<std::string> GetChaincodes(const StateCall& question) {
-  const auto definitions = endorsement::ListDefinitions(question.state);
-  if (!definitions) return std::unexpected(definitions.error());
+  GRAPEVINE_ASSIGN(const auto& definitions, endorsement::ListDefinitions(question.state));
   wire::FieldWriter response;
-  for (const auto& [name, definition] : *definitions) {
+  for (const auto& [name, definition] : definitions) {
     const auto& [endorsement, validation, collections] = definition.parameters;
     response.Element(1, wire::FieldWriter()
                             .Bytes(1, name)

@@ -35,9 +35,7 @@ struct OrderedEnvelope {
 Result<OrderedEnvelope> ParseOrdered(const base::Bytes& message) {
   const auto envelope = wire::ReadFlat(message);
   const base::ByteView payload = envelope ? envelope->bytes[1] : base::ByteView();
-  if (auto fits = endorsement::CheckBytesBesideData(message, wire::ReadChecked(payload).bytes[2]); !fits) {
-    return std::unexpected(fits.error());
-  }
+  GRAPEVINE_TRY(endorsement::CheckBytesBesideData(message, wire::ReadChecked(payload).bytes[2]));
   // The fields lead through Payload and Header to ChannelHeader and SignatureHeader.
   auto channel = Follow(payload, {{1, true}, {1}, {4}});
   auto creator = Follow(payload, {{1, true}, {2}, {1}});

@@ -40,12 +40,11 @@ Result<std::vector<std::string>> ListIfPresent(base::FileSystem& files, const st
 
 // Lists also the channels that are paused or left, but none that is being unjoined.
 Result<std::vector<std::string>> ListChannelsToBackUp(base::FileSystem& files, const std::string& data_folder) {
-  auto removed = ListIfPresent(files, data_folder + "/grapevine/removed_channels");
-  if (!removed) return removed;
+  GRAPEVINE_ASSIGN(auto&& removed, ListIfPresent(files, data_folder + "/grapevine/removed_channels"));
   auto names = files.List(ChainsFolder(data_folder));
   if (!names) return names;
   std::erase_if(*names,
-                [&](const auto& name) { return !IsChannelName(name) || std::ranges::count(*removed, name) > 0; });
+                [&](const auto& name) { return !IsChannelName(name) || std::ranges::count(removed, name) > 0; });
   return names;
 }
 
@@ -63,15 +62,13 @@ bool IsPeerNote(std::string_view name) {
 // Copies the small files of a folder, which the peer replaces whole or removes.
 Result<void> BackUpNotes(BackupDraft& draft, const std::string& path, bool (*is_wanted)(std::string_view)) {
   const std::string folder = draft.order().data_folder + "/" + path;
-  const auto names = ListIfPresent(draft.files(), folder);
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  GRAPEVINE_ASSIGN(const auto& names, ListIfPresent(draft.files(), folder));
+  for (const std::string& name : names) {
     if (std::error_code error; !is_wanted(name) || fs::is_directory(folder + "/" + name, error)) continue;
     const auto file = draft.files().OpenForRead(folder + "/" + name);
     if (!file && file.error().code == ErrorCode::kNotFound) continue;
-    const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-    if (!size) return std::unexpected(size.error());
-    if (auto put = draft.Put(path + "/" + name, **file, *size); !put) return put;
+    GRAPEVINE_ASSIGN(const auto& size, file ? (*file)->Size() : std::unexpected(file.error()));
+    GRAPEVINE_TRY(draft.Put(path + "/" + name, **file, size));
   }
   return {};
 }
@@ -79,20 +76,18 @@ Result<void> BackUpNotes(BackupDraft& draft, const std::string& path, bool (*is_
 Result<void> BackUpJoinSnapshot(BackupDraft& draft, const std::string& channel) {
   const std::string path = SnapshotFolderOf(LedgerPathOf(channel));
   const std::string folder = draft.order().data_folder + "/" + path;
-  const auto names = ListIfPresent(draft.files(), folder);
-  if (!names) return std::unexpected(names.error());
-  if (names->empty()) {
+  GRAPEVINE_ASSIGN(const auto& names, ListIfPresent(draft.files(), folder));
+  if (names.empty()) {
     const BackupContents& kept = draft.previous().contents();
     // A ledger that was joined again from an earlier block needs none.
     const bool is_lost = kept.channels.contains(channel) && !BackupPathsWith(kept, path + "/").empty() &&
                          draft.next().channels[channel].first_block >= kept.channels.at(channel).first_block;
     return is_lost ? draft.Lose("the snapshot of channel " + channel) : Result<void>();
   }
-  auto info = follower::ReadSnapshotInfo({.files = &draft.files(), .folder = folder});
-  if (!info) return std::unexpected(info.error());
-  info->files.insert({{follower::kSignableFile, ""}, {follower::kAdditionalFile, ""}});
-  for (const auto& [name, hash] : info->files) {
-    if (auto copied = draft.Copy(path + "/" + name, folder + "/" + name, hash); !copied) return copied;
+  GRAPEVINE_ASSIGN(auto&& info, follower::ReadSnapshotInfo({.files = &draft.files(), .folder = folder}));
+  info.files.insert({{follower::kSignableFile, ""}, {follower::kAdditionalFile, ""}});
+  for (const auto& [name, hash] : info.files) {
+    GRAPEVINE_TRY(draft.Copy(path + "/" + name, folder + "/" + name, hash));
   }
   return {};
 }
@@ -105,12 +100,11 @@ Result<void> BackUpPackages(BackupDraft& draft) {
     for (const std::string& kept : BackupPathsWith(draft.previous().contents(), path)) draft.Keep(kept);
   }
   const std::string folder = ChaincodeFolder(order.data_folder, order.shared_folder, "lifecycle") + "/chaincodes/";
-  const auto names = ListIfPresent(draft.files(), folder);
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  GRAPEVINE_ASSIGN(const auto& names, ListIfPresent(draft.files(), folder));
+  for (const std::string& name : names) {
     const std::string hash = fs::path(name).stem().stem().extension();
     if (!name.ends_with(".tar.gz") || hash.size() != 1 + 2 * crypto::Digest::kSize) continue;
-    if (auto copied = draft.Copy(path + name, folder + name, hash.substr(1)); !copied) return copied;
+    GRAPEVINE_TRY(draft.Copy(path + name, folder + name, hash.substr(1)));
   }
   return {};
 }
@@ -119,23 +113,20 @@ Result<void> BackUpPackages(BackupDraft& draft) {
 // and the private data of these blocks, committed or not.
 Result<void> FillBackupDraft(BackupDraft& draft) {
   const std::string& source = draft.order().data_folder;
-  const auto channels = ListChannelsToBackUp(draft.files(), source);
-  if (!channels) return std::unexpected(channels.error());
+  GRAPEVINE_ASSIGN(const auto& channels, ListChannelsToBackUp(draft.files(), source));
   auto done = BackUpNotes(draft, "grapevine", IsPeerNote);
   for (const char* const name : {"snapshot_requests", "removed_channels", "left_out_channels"}) {
     if (done) done = BackUpNotes(draft, std::string("grapevine/") + name, IsChannelName);
   }
   for (const auto& [channel, kept] : draft.previous().contents().channels) {
-    if (done && std::ranges::count(*channels, channel) == 0)
+    if (done && std::ranges::count(channels, channel) == 0)
       done = draft.Lose("channel " + channel, /*may_return=*/true);
   }
   std::map<std::string, ChainPlace> ends;
-  for (const std::string& channel : *channels) {
+  for (const std::string& channel : channels) {
     if (done) done = BackUpNotes(draft, LedgerPathOf(channel), IsLedgerNote);
     if (!done) return done;
-    const auto end = FindChainPlace(draft.files(), source + "/" + LedgerPathOf(channel));
-    if (!end) return std::unexpected(end.error());
-    ends[channel] = *end;
+    GRAPEVINE_ASSIGN(ends[channel], FindChainPlace(draft.files(), source + "/" + LedgerPathOf(channel)));
     done = AddBackupChannel(draft, channel);
   }
   if (done) done = BackUpPrivateStore(draft);
@@ -145,9 +136,8 @@ Result<void> FillBackupDraft(BackupDraft& draft) {
   }
   if (done) done = BackUpPackages(draft);
   if (!done) return done;
-  const auto remaining = ListChannelsToBackUp(draft.files(), source);
-  if (!remaining) return std::unexpected(remaining.error());
-  if (std::ranges::includes(*remaining, *channels)) return {};
+  GRAPEVINE_ASSIGN(const auto& remaining, ListChannelsToBackUp(draft.files(), source));
+  if (std::ranges::includes(remaining, channels)) return {};
   return Fail(ErrorCode::kUnavailable, "a channel was unjoined during the backup: try again");
 }
 
@@ -213,7 +203,7 @@ Result<void> CheckBackupOrder(const BackupOrder& order) {
 }
 
 Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& order) {
-  if (const auto checked = CheckBackupOrder(order); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_TRY(CheckBackupOrder(order));
   auto folder = BackupFolder::OpenOrMake(files, order.target, !order.shared_folder.empty());
   if (!folder) return IsFullDisk(folder.error()) ? WithBackupRemedy(folder.error()) : std::unexpected(folder.error());
   if (const std::string& peer = folder->contents().peer; !peer.empty() && peer != order.peer) {
@@ -244,35 +234,32 @@ Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& orde
 }
 
 Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& folder, const BackupProgress& progress) {
-  const auto backup = BackupFolder::Open(files, folder);
-  if (!backup) return std::unexpected(backup.error());
-  BackupReport report{.contents = backup->contents()};
+  GRAPEVINE_ASSIGN(const auto& backup, BackupFolder::Open(files, folder));
+  BackupReport report{.contents = backup.contents()};
   std::vector<std::string> problems;
   std::uint64_t bytes = 0;
-  for (const auto& [path, listed] : backup->contents().files) {
+  for (const auto& [path, listed] : backup.contents().files) {
     progress(path, bytes);
-    const auto is_sound = IsAsListed(files, backup->Path(path), listed);
-    if (!is_sound) return std::unexpected(is_sound.error());
-    if (!*is_sound) problems.push_back(backup->Path(path));
+    GRAPEVINE_ASSIGN(const auto& is_sound, IsAsListed(files, backup.Path(path), listed));
+    if (!is_sound) problems.push_back(backup.Path(path));
     bytes += listed.size;
   }
-  for (const auto& [name, channel] : backup->contents().channels) {
+  for (const auto& [name, channel] : backup.contents().channels) {
     if (!problems.empty() || channel.height == 0) continue;
     progress(LedgerPathOf(name), bytes);
-    const std::string blocks = backup->Path(LedgerPathOf(name));
-    const auto chain = follower::VerifyStoredChain(files, blocks, SnapshotFolderOf(blocks));
-    if (!chain) return std::unexpected(chain.error());
-    if (chain->has_refused_update) {
+    const std::string blocks = backup.Path(LedgerPathOf(name));
+    GRAPEVINE_ASSIGN(const auto& chain, follower::VerifyStoredChain(files, blocks, SnapshotFolderOf(blocks)));
+    if (chain.has_refused_update) {
       return Fail(ErrorCode::kDenied,
                   "channel {}: {}; the peer has stored this block, so keep the backup (docs/operate/recovery.md)", name,
-                  chain->problems.front().message);
+                  chain.problems.front().message);
     }
-    for (const ledger::ChainProblem& problem : chain->problems)
+    for (const ledger::ChainProblem& problem : chain.problems)
       problems.push_back(problem.file + ": " + problem.message);
-    NoteUncheckedSignatures(name, *chain, report);
+    NoteUncheckedSignatures(name, chain, report);
   }
   if (problems.empty()) {
-    if (const auto read = InspectPrivateBackup(*backup, report); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(InspectPrivateBackup(backup, report));
     return report;
   }
   return Fail(ErrorCode::kCorrupt,

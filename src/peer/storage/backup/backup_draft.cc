@@ -21,12 +21,11 @@ constexpr std::uint64_t kBackupPieceBytes = 1UL << 20;
 Result<void> HashFileRange(const base::File& file, std::uint64_t begin, std::uint64_t end, crypto::Hasher& hasher,
                            const std::function<Result<void>(base::ByteView)>& use = {}) {
   while (begin < end) {
-    const auto piece = file.ReadAt(begin, std::min(end - begin, kBackupPieceBytes));
-    if (!piece) return std::unexpected(piece.error());
-    if (piece->empty()) return Fail(ErrorCode::kIo, "a file has become shorter while it was read: try again");
-    hasher.Update(*piece);
-    if (auto used = use ? use(*piece) : Result<void>(); !used) return used;
-    begin += piece->size();
+    GRAPEVINE_ASSIGN(const auto& piece, file.ReadAt(begin, std::min(end - begin, kBackupPieceBytes)));
+    if (piece.empty()) return Fail(ErrorCode::kIo, "a file has become shorter while it was read: try again");
+    hasher.Update(piece);
+    GRAPEVINE_TRY(use ? use(piece) : Result<void>());
+    begin += piece.size();
   }
   return {};
 }
@@ -41,7 +40,7 @@ std::string HashSoFar(const crypto::Hasher& hasher) {
 
 Result<std::string> HashFileStart(const base::File& file, std::uint64_t size) {
   crypto::Hasher hasher;
-  if (const auto read = HashFileRange(file, 0, size, hasher); !read) return std::unexpected(read.error());
+  GRAPEVINE_TRY(HashFileRange(file, 0, size, hasher));
   return hasher.Finish().ToHex();
 }
 
@@ -49,9 +48,8 @@ Result<bool> IsAsListed(base::FileSystem& files, const std::string& path, const 
   const auto file = files.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return false;
   const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-  const auto hash = size ? HashFileStart(**file, *size) : std::unexpected(size.error());
-  if (!hash) return std::unexpected(hash.error());
-  return *hash == listed.hash;
+  GRAPEVINE_ASSIGN(const auto& hash, size ? HashFileStart(**file, *size) : std::unexpected(size.error()));
+  return hash == listed.hash;
 }
 
 std::vector<std::string> BackupPathsWith(const BackupContents& contents, const std::string& prefix) {
@@ -85,9 +83,8 @@ Result<void> BackupDraft::Put(const std::string& path, const base::File& from, s
   if (is_kept && !stamp.empty() && entry.stamp == stamp) return {};
   entry.stamp = stamp;
   if (is_kept && entry.size <= size) {
-    const auto hash = HashFileStart(from, entry.size);
-    if (!hash) return std::unexpected(hash.error());
-    if (*hash == entry.hash) return Extend(path, from, entry.size, size);
+    GRAPEVINE_ASSIGN(const auto& hash, HashFileStart(from, entry.size));
+    if (hash == entry.hash) return Extend(path, from, entry.size, size);
   }
   crypto::Hasher hasher;
   const auto begun = BeginFile(path);
@@ -97,9 +94,8 @@ Result<void> BackupDraft::Put(const std::string& path, const base::File& from, s
 Result<void> BackupDraft::Copy(const std::string& path, const std::string& from, const std::string& hash) {
   if (!hash.empty() && Keep(path) && next().files[path].hash == hash) return {};
   const auto file = files_.OpenForRead(from);
-  const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-  if (!size) return std::unexpected(size.error());
-  if (auto put = Put(path, **file, *size); !put || hash.empty() || next().files[path].hash == hash) return put;
+  GRAPEVINE_ASSIGN(const auto& size, file ? (*file)->Size() : std::unexpected(file.error()));
+  if (auto put = Put(path, **file, size); !put || hash.empty() || next().files[path].hash == hash) return put;
   return Fail(ErrorCode::kCorrupt, "'{}' is damaged: replace it with the file whose SHA-256 is {}", from, hash);
 }
 
@@ -107,14 +103,13 @@ Result<void> BackupDraft::Extend(const std::string& path, const base::File& from
                                  std::uint64_t end) {
   if (begin == end) return {};
   const BackupContents::File kept = next().files[path];
-  const auto file = files_.OpenForRead(folder_.Path(path));
-  if (!file) return std::unexpected(file.error());
+  GRAPEVINE_ASSIGN(const auto& file, files_.OpenForRead(folder_.Path(path)));
   // An operator may keep earlier backups as hard links, and these must not grow.
   std::error_code error;
   const bool is_linked = fs::hard_link_count(folder_.Path(path), error) != 1;
   crypto::Hasher hasher;
-  auto done = is_linked ? BeginFile(path) : HashFileRange(**file, 0, kept.size, hasher);
-  if (done && is_linked) done = Write(path, **file, 0, kept.size, hasher);
+  auto done = is_linked ? BeginFile(path) : HashFileRange(*file, 0, kept.size, hasher);
+  if (done && is_linked) done = Write(path, *file, 0, kept.size, hasher);
   if (!done) return done;
   if (HashSoFar(hasher) != kept.hash) {
     return Fail(ErrorCode::kInvalid, "'{}' is damaged: move it out of the backup, and back up again",
@@ -133,14 +128,13 @@ Result<void> BackupDraft::BeginFile(const std::string& path) {
 // Appends to the file, whose earlier content `hasher` has seen.
 Result<void> BackupDraft::Write(const std::string& path, const base::File& from, std::uint64_t begin, std::uint64_t end,
                                 crypto::Hasher& hasher) {
-  const auto file = files_.OpenForAppend(Find(path));
-  if (!file) return std::unexpected(file.error());
+  GRAPEVINE_ASSIGN(const auto& file, files_.OpenForAppend(Find(path)));
   auto done = HashFileRange(from, begin, end, hasher, [&](base::ByteView piece) {
     report_.copied_bytes += piece.size();
     order_.progress(path, report_.copied_bytes);
-    return (*file)->Append(piece);
+    return file->Append(piece);
   });
-  if (done) done = (*file)->Sync();
+  if (done) done = file->Sync();
   next().files[path].size += end - begin;
   next().files[path].hash = HashSoFar(hasher);
   return done ? files_.SyncFolder(fs::path(Find(path)).parent_path()) : done;

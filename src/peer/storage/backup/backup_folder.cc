@@ -53,9 +53,8 @@ Result<void> CheckNoPeerHasRun(const std::string& root, const std::string& data)
 Result<std::optional<BackupContents>> ReadBackupList(base::FileSystem& files, const std::string& path) {
   const auto file = files.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return std::nullopt;
-  const auto text = file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
-  if (!text) return std::unexpected(text.error());
-  if (auto contents = DecodeBackupContents(*text)) return contents;
+  GRAPEVINE_ASSIGN(const auto& text, file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error()));
+  if (auto contents = DecodeBackupContents(text)) return contents;
   return Fail(ErrorCode::kCorrupt, "'{}' is damaged, or was written by a later release: use another folder", path);
 }
 
@@ -139,7 +138,7 @@ Result<void> BackupFolder::CheckNothingElse(const std::string& root) const {
 // The root may be a mount point of another owner, so the folders below it are closed.
 Result<void> BackupFolder::KeepOthersOut(const std::string& original) {
   for (const char* const name : {"grapevine", "ledgersData", "lifecycle"}) {
-    if (auto made = files_.MakeFolder(Path(name)); !made) return made;
+    GRAPEVINE_TRY(files_.MakeFolder(Path(name)));
     std::error_code ignored;
     fs::permissions(Path(name), fs::perms::owner_all, ignored);
     const fs::perms more = fs::status(Path(name), ignored).permissions() & ~fs::status(original, ignored).permissions();
@@ -153,8 +152,8 @@ Result<void> BackupFolder::KeepOthersOut(const std::string& original) {
 
 Result<void> BackupFolder::Begin() {
   const std::string folder = fs::path(Path(kUnsettledMark)).parent_path();
-  if (auto made = files_.MakeFolder(folder); !made) return made;
-  if (const auto mark = files_.OpenForAppend(Path(kUnsettledMark)); !mark) return std::unexpected(mark.error());
+  GRAPEVINE_TRY(files_.MakeFolder(folder));
+  GRAPEVINE_TRY(files_.OpenForAppend(Path(kUnsettledMark)));
   return files_.SyncFolder(folder);
 }
 
@@ -165,13 +164,11 @@ Result<void> BackupFolder::Commit(const BackupContents& next) {
 }
 
 Result<void> BackupFolder::Settle() {
-  auto present = ReadBackupList(files_, Path(kBackupList));
-  if (!present) return std::unexpected(present.error());
-  if (*present) contents_ = std::move(**present);
+  GRAPEVINE_ASSIGN(auto&& present, ReadBackupList(files_, Path(kBackupList)));
+  if (present) contents_ = std::move(*present);
   if (!IsUnsettled(data_)) return {};
-  const auto next = ReadBackupList(files_, DraftPath(kBackupList));
-  if (!next) return std::unexpected(next.error());
-  auto done = *next ? MoveDraft(**next) : CutGrownFiles();
+  GRAPEVINE_ASSIGN(const auto& next, ReadBackupList(files_, DraftPath(kBackupList)));
+  auto done = next ? MoveDraft(*next) : CutGrownFiles();
   if (done) done = files_.SyncFolder(Path("grapevine"));
   if (done) done = RemoveFolder(Path(kBackupDraft));
   if (done) done = files_.SyncFolder(Path("grapevine"));
@@ -182,7 +179,7 @@ Result<void> BackupFolder::Settle() {
 
 Result<void> BackupFolder::MoveDraft(const BackupContents& next) {
   // A kill may have come before the commit was durable.
-  if (auto synced = files_.SyncFolder(DraftPath("grapevine")); !synced) return synced;
+  GRAPEVINE_TRY(files_.SyncFolder(DraftPath("grapevine")));
   contents_.is_shared = next.is_shared;
   std::set<std::string> folders;
   for (const auto& [path, file] : next.files) {
@@ -194,7 +191,7 @@ Result<void> BackupFolder::MoveDraft(const BackupContents& next) {
   }
   for (const auto& [path, file] : contents_.files) {
     if (next.files.contains(path)) continue;
-    if (auto removed = ledger::RemoveFileIfPresent(files_, Path(path)); !removed) return removed;
+    GRAPEVINE_TRY(ledger::RemoveFileIfPresent(files_, Path(path)));
     // An empty folder would count as a channel. Removing any other one fails.
     for (fs::path folder = fs::path(path).parent_path(); folder.has_relative_path(); folder = folder.parent_path()) {
       static_cast<void>(files_.Remove(Path(folder)));
@@ -213,9 +210,8 @@ Result<void> BackupFolder::CutGrownFiles() {
     std::error_code error;
     if (fs::file_size(Path(path), error) == listed.size || error == std::errc::no_such_file_or_directory) continue;
     const auto file = files_.OpenForAppend(Path(path));
-    const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-    if (!size) return std::unexpected(size.error());
-    auto done = (*file)->Truncate(std::min(*size, listed.size));
+    GRAPEVINE_ASSIGN(const auto& size, file ? (*file)->Size() : std::unexpected(file.error()));
+    auto done = (*file)->Truncate(std::min(size, listed.size));
     if (done) done = (*file)->Sync();
     if (!done) return done;
   }

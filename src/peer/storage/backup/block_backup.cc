@@ -30,11 +30,10 @@ std::optional<std::uint64_t> NumberOfBlockPath(base::ByteView path) {
 Result<std::pair<const base::File*, ledger::RecordReader>> ReadBlocksFrom(base::FileSystem& files,
                                                                           const std::string& path,
                                                                           std::uint64_t offset) {
-  auto file = ledger::OpenBlockFile(files, path);
-  if (!file) return std::unexpected(file.error());
-  const base::File* const borrowed = file->get();
+  GRAPEVINE_ASSIGN(auto&& file, ledger::OpenBlockFile(files, path));
+  const base::File* const borrowed = file.get();
   return std::pair(borrowed,
-                   ledger::RecordReader(std::move(*file), offset, ledger::BlockFilesLimits().max_record_bytes));
+                   ledger::RecordReader(std::move(file), offset, ledger::BlockFilesLimits().max_record_bytes));
 }
 
 std::unexpected<base::Error> DamagedBlockIn(const std::string& path, std::uint64_t offset, const std::string& problem) {
@@ -45,19 +44,17 @@ std::unexpected<base::Error> DamagedBlockIn(const std::string& path, std::uint64
 Result<std::optional<ChainPlace>> FindPlaceInFile(base::FileSystem& files, const std::string& folder,
                                                   std::uint64_t file, std::uint64_t height) {
   const std::string path = ledger::BlockFilePath(folder, file);
-  auto opened = ReadBlocksFrom(files, path, 0);
-  if (!opened) return std::unexpected(opened.error());
+  GRAPEVINE_ASSIGN(auto&& opened, ReadBlocksFrom(files, path, 0));
   std::optional<ChainPlace> place;
   while (!place || place->height < height) {
-    const auto record = opened->second.Next();
-    if (!record) return std::unexpected(record.error());
-    const bool is_being_written = record->state == ledger::ReadState::kIncomplete && record->plausible;
-    if (record->state == ledger::ReadState::kEnd || is_being_written) break;
-    if (record->state != ledger::ReadState::kRecord) return DamagedBlockIn(path, record->offset, record->problem);
-    const auto& header = record->block.header;
-    if (place && header.number != place->height) return DamagedBlockIn(path, record->offset, "a wrong block number");
+    GRAPEVINE_ASSIGN(const auto& record, opened.second.Next());
+    const bool is_being_written = record.state == ledger::ReadState::kIncomplete && record.plausible;
+    if (record.state == ledger::ReadState::kEnd || is_being_written) break;
+    if (record.state != ledger::ReadState::kRecord) return DamagedBlockIn(path, record.offset, record.problem);
+    const auto& header = record.block.header;
+    if (place && header.number != place->height) return DamagedBlockIn(path, record.offset, "a wrong block number");
     if (header.number >= height) break;
-    place = ChainPlace{header.number + 1, header.Hash().ToString(), file, opened->second.offset()};
+    place = ChainPlace{header.number + 1, header.Hash().ToString(), file, opened.second.offset()};
   }
   return place;
 }
@@ -74,17 +71,15 @@ class BlockBackup {
   Result<void> Run(ChainPlace end) {
     BackupContents::Channel& listed = draft_.next().channels[channel_];
     if (listed.gathered > end.height) {
-      const auto later = FindChainPlace(files_, source_, listed.gathered);
-      if (!later) return std::unexpected(later.error());
-      if (later->height > end.height) end = *later;
+      GRAPEVINE_ASSIGN(const auto& later, FindChainPlace(files_, source_, listed.gathered));
+      if (later.height > end.height) end = later;
     }
-    const auto first = FindChainPlace(files_, source_, 0);
-    if (!first) return std::unexpected(first.error());
-    if (first->height != listed.first_block) {
+    GRAPEVINE_ASSIGN(const auto& first, FindChainPlace(files_, source_, 0));
+    if (first.height != listed.first_block) {
       return Fail(ErrorCode::kUnavailable, "channel {} was joined again during the backup: try again", channel_);
     }
-    place_ = *first;
-    listed = {first->height, end.height, base::ToHex(end.hash), listed.gathered};
+    place_ = first;
+    listed = {first.height, end.height, base::ToHex(end.hash), listed.gathered};
     auto done = SkipKeptBlocks(end.height);
     while (done && place_.height < end.height) done = CopyNextFile(end.height);
     if (!done) return done;
@@ -98,10 +93,9 @@ class BlockBackup {
     const BackupContents& previous = draft_.previous().contents();
     if (!previous.channels.contains(channel_)) return CopyTrust();
     const BackupContents::Channel& kept = previous.channels.at(channel_);
-    const auto place = FindChainPlace(files_, source_, std::min(kept.height, height));
-    if (!place) return std::unexpected(place.error());
+    GRAPEVINE_ASSIGN(const auto& place, FindChainPlace(files_, source_, std::min(kept.height, height)));
     if (place_.height > kept.first_block) return CopyTrust();  // AddBackupChannel has accepted this.
-    if (base::ToHex(place->hash) != kept.hash) {
+    if (base::ToHex(place.hash) != kept.hash) {
       const auto lost =
           draft_.Lose(fmt::format("block {} of channel {}", kept.height - 1, channel_), height < kept.height);
       return lost ? CopyTrust() : lost;
@@ -117,7 +111,7 @@ class BlockBackup {
       return CopyTrust();
     }
     for (const std::string& path : paths) last_file_ = std::max(last_file_, NumberOfBlockPath(path));
-    place_ = *place;
+    place_ = place;
     return draft_.Keep(trust_path()) ? Result<void>() : CopyTrust();
   }
 
@@ -125,9 +119,8 @@ class BlockBackup {
 
   Result<void> CopyTrust() {
     const std::string note = source_ + "/" + follower::kTrustedBlocksNote;
-    const auto exists = ledger::FileExists(files_, note);
-    if (!exists) return std::unexpected(exists.error());
-    return *exists ? draft_.Copy(trust_path(), note) : Result<void>();
+    GRAPEVINE_ASSIGN(const auto& exists, ledger::FileExists(files_, note));
+    return exists ? draft_.Copy(trust_path(), note) : Result<void>();
   }
 
   // Checks and copies the rest of the file at hand, as far as it lies below `height`.
@@ -136,18 +129,16 @@ class BlockBackup {
     const std::uint64_t begin = std::exchange(place_.offset, 0);
     const std::string from = ledger::BlockFilePath(source_, number);
     const bool is_plain = ledger::FileExists(files_, from).value_or(true);
-    auto opened = ReadBlocksFrom(files_, from, begin);
-    if (!opened) return std::unexpected(opened.error());
-    auto& [file, reader] = *opened;
+    GRAPEVINE_ASSIGN(auto&& opened, ReadBlocksFrom(files_, from, begin));
+    auto& [file, reader] = opened;
     for (; place_.height < height; ++place_.height) {
-      const auto record = reader.Next();
-      if (!record) return std::unexpected(record.error());
-      if (record->state == ledger::ReadState::kEnd) break;
-      if (record->state != ledger::ReadState::kRecord) return DamagedBlockIn(from, record->offset, record->problem);
-      if (const auto linked = ledger::CheckLink(record->block, place_.height, place_.hash); !linked) {
-        return DamagedBlockIn(from, record->offset, linked.error().message);
+      GRAPEVINE_ASSIGN(const auto& record, reader.Next());
+      if (record.state == ledger::ReadState::kEnd) break;
+      if (record.state != ledger::ReadState::kRecord) return DamagedBlockIn(from, record.offset, record.problem);
+      if (const auto linked = ledger::CheckLink(record.block, place_.height, place_.hash); !linked) {
+        return DamagedBlockIn(from, record.offset, linked.error().message);
       }
-      place_.hash = record->block.header.Hash().ToString();
+      place_.hash = record.block.header.Hash().ToString();
     }
     if (begin > 0)
       return draft_.Extend(ledger::BlockFilePath(path_, last_file_.value_or(0)), *file, begin, reader.offset());
@@ -175,7 +166,7 @@ class BlockBackup {
       if (!file) continue;
       const auto sealed = ledger::ReadSealed(std::move(*file), from);
       if (!sealed || (*sealed)->Size() != plain.size || HashFileStart(**sealed, plain.size) != plain.hash) continue;
-      if (auto copied = CopySealed(path, from); !copied) return copied;
+      GRAPEVINE_TRY(CopySealed(path, from));
     }
     return {};
   }
@@ -192,31 +183,28 @@ class BlockBackup {
 }  // namespace
 
 Result<ChainPlace> FindChainPlace(base::FileSystem& files, const std::string& folder, std::uint64_t height) {
-  const auto start = ledger::ReadChainStart(files, folder);
-  if (!start) return std::unexpected(start.error());
+  GRAPEVINE_ASSIGN(const auto& start, ledger::ReadChainStart(files, folder));
   // A listing can miss a file that is being sealed, but never the newest one.
-  const auto names = files.List(folder);
-  if (!names) return std::unexpected(names.error());
+  GRAPEVINE_ASSIGN(const auto& names, files.List(folder));
   std::uint64_t end = 0;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (const auto number = NumberOfBlockPath(name)) end = std::max(end, *number + 1);
   }
-  for (; end > 0 && height > start->first_block; --end) {
-    const auto place = FindPlaceInFile(files, folder, end - 1, height);
-    if (!place) return std::unexpected(place.error());
-    if (*place) return **place;
+  for (; end > 0 && height > start.first_block; --end) {
+    GRAPEVINE_ASSIGN(const auto& place, FindPlaceInFile(files, folder, end - 1, height));
+    if (place) return *place;
   }
-  return ChainPlace{.height = start->first_block, .hash = start->previous_hash};
+  return ChainPlace{.height = start.first_block, .hash = start.previous_hash};
 }
 
 Result<void> AddBackupChannel(BackupDraft& draft, const std::string& channel) {
-  const auto start = ledger::ReadChainStart(draft.files(), draft.order().data_folder + "/" + LedgerPathOf(channel));
-  if (!start) return std::unexpected(start.error());
-  draft.next().channels[channel] = {.first_block = start->first_block};
+  GRAPEVINE_ASSIGN(const auto& start,
+                   ledger::ReadChainStart(draft.files(), draft.order().data_folder + "/" + LedgerPathOf(channel)));
+  draft.next().channels[channel] = {.first_block = start.first_block};
   const auto& kept = draft.previous().contents().channels;
-  if (!kept.contains(channel) || start->first_block <= kept.at(channel).first_block) return {};
+  if (!kept.contains(channel) || start.first_block <= kept.at(channel).first_block) return {};
   return draft.Lose(
-      fmt::format("the history of channel {} from before its rejoin at block {}", channel, start->first_block));
+      fmt::format("the history of channel {} from before its rejoin at block {}", channel, start.first_block));
 }
 
 Result<void> BackUpBlocks(BackupDraft& draft, const std::string& channel, ChainPlace end) {

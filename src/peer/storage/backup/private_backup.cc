@@ -18,16 +18,15 @@ namespace {
 constexpr const char* kPrivateStorePath = "grapevine/private_data/";
 
 Result<RocksDbCopy> CopyPrivateStore(BackupDraft& draft) {
-  auto checkpoint = TakeRocksDbCheckpoint(draft.files(), draft.order().data_folder + "/" + kPrivateStorePath);
-  if (!checkpoint) return std::unexpected(checkpoint.error());
+  GRAPEVINE_ASSIGN(auto&& checkpoint,
+                   TakeRocksDbCheckpoint(draft.files(), draft.order().data_folder + "/" + kPrivateStorePath));
   std::map<std::string, std::string> paths;
-  for (auto& [name, original] : checkpoint->files) {
-    const auto put = draft.Put(kPrivateStorePath + name, *original.file, original.size, original.stamp);
-    if (!put) return std::unexpected(put.error());
+  for (auto& [name, original] : checkpoint.files) {
+    GRAPEVINE_TRY(draft.Put(kPrivateStorePath + name, *original.file, original.size, original.stamp));
     original.file.reset();  // The peer may have deleted it for a purge.
     paths[name] = draft.Find(kPrivateStorePath + name);
   }
-  auto copy = OpenRocksDbCopy(paths, checkpoint->synced);
+  auto copy = OpenRocksDbCopy(paths, checkpoint.synced);
   if (!copy) return copy;
   const auto& kept = draft.previous().contents().files;
   for (const auto& [name, place] : paths) {
@@ -36,7 +35,7 @@ Result<RocksDbCopy> CopyPrivateStore(BackupDraft& draft) {
     if (!copy->tables.contains(name)) {
       draft.next().files.erase(path);
     } else if (!kept.contains(path) || kept.at(path).hash != draft.next().files[path].hash) {
-      if (const auto checked = CheckRocksDbTable(place); !checked) return std::unexpected(checked.error());
+      GRAPEVINE_TRY(CheckRocksDbTable(place));
     }
   }
   return copy;
@@ -66,9 +65,8 @@ Result<bool> ContinuesBackup(BackupDraft& draft, const base::KeyValueIndex& befo
   if (is_unchanged(path)) return true;
   if (!draft.next().files.contains(path)) return false;
   const auto file = draft.files().OpenForRead(draft.Find(path));
-  const auto note = file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
-  if (!note) return std::unexpected(note.error());
-  return note->starts_with(BackupIdOf(previous));
+  GRAPEVINE_ASSIGN(const auto& note, file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error()));
+  return note.starts_with(BackupIdOf(previous));
 }
 
 Result<void> ComparePrivateData(BackupDraft& draft, const std::string& channel, base::KeyValueIndex& before,
@@ -81,9 +79,8 @@ Result<void> ComparePrivateData(BackupDraft& draft, const std::string& channel, 
                       loss->may_return);
   }
   if (loss->doubtful == 0) return {};
-  const auto is_continued = ContinuesBackup(draft, before, now);
-  if (!is_continued) return std::unexpected(is_continued.error());
-  if (!*is_continued) {
+  GRAPEVINE_ASSIGN(const auto& is_continued, ContinuesBackup(draft, before, now));
+  if (!is_continued) {
     return draft.Lose(
         fmt::format("{} uncommitted, unproved or renewed private sets of channel {} from before a repair or restore",
                     loss->doubtful, channel));
@@ -104,9 +101,8 @@ struct PrivateStoreClaim {
 // Also warns of missing sets.
 Result<PrivateStoreClaim> ReadStoreClaim(base::KeyValueIndex& index, const std::string& channel, BackupReport& report) {
   privatedata::CommittedStore store(index, channel);
-  if (const auto loaded = store.Load(); !loaded) return std::unexpected(loaded.error());
-  const auto damage = store.DamageMark();
-  if (!damage) return std::unexpected(damage.error());
+  GRAPEVINE_TRY(store.Load());
+  GRAPEVINE_ASSIGN(const auto& damage, store.DamageMark());
   const privatedata::GatherProgress progress = store.progress().value_or(privatedata::GatherProgress());
   PrivateStoreClaim claim{.gathered = progress.next};
   // The restored ledger must have the marked block, which is ahead of the others in the middle of a job.
@@ -120,19 +116,18 @@ Result<PrivateStoreClaim> ReadStoreClaim(base::KeyValueIndex& index, const std::
     report.warnings.push_back(
         fmt::format("channel {}: the peer lacks {} private sets, and so does the backup", channel, missing));
   }
-  claim.is_complete = missing == 0 && *damage == progress.damage && progress.older >= progress.older_end;
+  claim.is_complete = missing == 0 && damage == progress.damage && progress.older >= progress.older_end;
   return claim;
 }
 
 Result<void> CheckPrivateChannel(BackupDraft& draft, const std::string& channel, const Result<RocksDbCopy>& previous,
                                  base::KeyValueIndex& now) {
-  const auto claim = ReadStoreClaim(now, channel, draft.report());
-  if (!claim) return std::unexpected(claim.error());
-  draft.next().channels[channel].gathered = claim->gathered;
+  GRAPEVINE_ASSIGN(const auto& claim, ReadStoreClaim(now, channel, draft.report()));
+  draft.next().channels[channel].gathered = claim.gathered;
   const auto& kept = draft.previous().contents().channels;
   if (!kept.contains(channel)) return {};
   if (previous) return ComparePrivateData(draft, channel, *previous->index, now);
-  if (!claim->is_complete || claim->gathered < kept.at(channel).gathered) {
+  if (!claim.is_complete || claim.gathered < kept.at(channel).gathered) {
     return draft.Lose(fmt::format("an unreadable store ({}), perhaps with private data of channel {}",
                                   previous.error().message, channel),
                       /*may_return=*/true);
@@ -157,7 +152,7 @@ Result<void> BackUpPrivateStore(BackupDraft& draft) {
   }
   for (const auto& [channel, listed] : draft.next().channels) {
     draft.order().progress(kPrivateStorePath, draft.report().copied_bytes);
-    if (auto checked = CheckPrivateChannel(draft, channel, previous, *copy->index); !checked) return checked;
+    GRAPEVINE_TRY(CheckPrivateChannel(draft, channel, previous, *copy->index));
   }
   return {};
 }
@@ -167,11 +162,10 @@ Result<void> InspectPrivateBackup(const BackupFolder& folder, BackupReport& repo
   const auto copy = OpenStoreOfBackup(folder);
   if (!copy) return base::Wrap(copy.error(), "cannot open the backup's private store");
   for (const auto& [channel, listed] : folder.contents().channels) {
-    const auto claim = ReadStoreClaim(*copy->index, channel, report);
-    if (!claim) return std::unexpected(claim.error());
+    GRAPEVINE_ASSIGN(const auto& claim, ReadStoreClaim(*copy->index, channel, report));
     report.unchecked.push_back(fmt::format(
         "channel {}: whether its {} committed private sets match the blocks, and are all that the peer should have",
-        channel, claim->held));
+        channel, claim.held));
   }
   return {};
 }

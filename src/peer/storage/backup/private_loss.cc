@@ -69,11 +69,10 @@ class PrivateComparison {
 
   // A store that is being recovered cannot tell yet what it lacks, or which values were renewed.
   Result<void> ReadProgress() {
-    if (auto loaded = store_.Load(); !loaded) return loaded;
-    const auto damage = store_.DamageMark();
-    if (!damage) return std::unexpected(damage.error());
+    GRAPEVINE_TRY(store_.Load());
+    GRAPEVINE_ASSIGN(const auto& damage, store_.DamageMark());
     progress_ = store_.progress().value_or(privatedata::GatherProgress());
-    if (progress_.is_searching() || *damage != progress_.damage) progress_.next = 0;
+    if (progress_.is_searching() || damage != progress_.damage) progress_.next = 0;
     return {};
   }
 
@@ -105,9 +104,8 @@ class PrivateComparison {
   Result<void> ComparePlaced(char kind, ByteView key, ByteView rwset) {
     const auto place = privatedata::TakePlace(key);
     if (!place) return base::Fail(base::ErrorCode::kCorrupt, "the key of a private set does not decode");
-    const auto held = store_.Read(*place);
-    if (!held) return std::unexpected(held.error());
-    if (*held == rwset) return {};
+    GRAPEVINE_ASSIGN(const auto& held, store_.Read(*place));
+    if (held == rwset) return {};
     auto gone = ComparedWritesOf(rwset);
     for (const char other : kPlacedSetKinds) {
       auto walked = Walk(now_, other + privatedata::PlaceKey(*place), [&](ByteView, ByteView kept) {
@@ -117,13 +115,12 @@ class PrivateComparison {
       if (!walked) return walked;
     }
     for (const auto& [key_hash, value] : gone) {
-      const auto is_purged = store_.WasPurged(*place, key_hash);
-      if (!is_purged) return std::unexpected(is_purged.error());
-      if (*is_purged) continue;
+      GRAPEVINE_ASSIGN(const auto& is_purged, store_.WasPurged(*place, key_hash));
+      if (is_purged) continue;
       if (!HasExpired(*place)) return NoteGone(*place, kind == privatedata::kHeldKind);
-      const auto is_doubtful = value.value_or("").empty() ? Result<bool>(false) : MayBeRenewed(*place, key_hash);
-      if (!is_doubtful) return std::unexpected(is_doubtful.error());
-      if (!*is_doubtful) continue;
+      GRAPEVINE_ASSIGN(const auto& is_doubtful,
+                       value.value_or("").empty() ? Result<bool>(false) : MayBeRenewed(*place, key_hash));
+      if (!is_doubtful) continue;
       ++loss_.doubtful;
       break;
     }
@@ -131,9 +128,8 @@ class PrivateComparison {
   }
 
   Result<void> NoteGone(const SetPlace& place, bool was_proved) {
-    const auto missing = store_.FindMissing(place);
-    if (!missing) return std::unexpected(missing.error());
-    loss_.may_return = missing->has_value() || place.block >= progress_.next ||
+    GRAPEVINE_ASSIGN(const auto& missing, store_.FindMissing(place));
+    loss_.may_return = missing.has_value() || place.block >= progress_.next ||
                        (place.block >= progress_.older && place.block < progress_.older_end);
     if (was_proved || loss_.may_return) {
       loss_.lost = place;
@@ -154,17 +150,16 @@ class PrivateComparison {
                                                      });
     if (!scanned) return std::unexpected(scanned.error());
     if (!next) return false;
-    const auto rwset = store_.Read({next->block, next->transaction, place.chaincode, place.collection});
-    if (!rwset) return std::unexpected(rwset.error());
-    return std::ranges::count(privatedata::WrittenKeyHashes(rwset->value_or("")), key_hash) == 0;
+    GRAPEVINE_ASSIGN(const auto& rwset,
+                     store_.Read({next->block, next->transaction, place.chaincode, place.collection}));
+    return std::ranges::count(privatedata::WrittenKeyHashes(rwset.value_or("")), key_hash) == 0;
   }
 
   Result<void> CompareUncommitted() {
     std::set<std::string> hashes;
     auto walked = Walk(before_, {privatedata::kContentKind}, [&](ByteView id, ByteView rwset) -> Result<void> {
-      const auto kept = now_.Get(prefix_ + privatedata::kContentKind + std::string(id));
-      if (!kept) return std::unexpected(kept.error());
-      if (!*kept) hashes.insert(crypto::Sha256(rwset).ToString());
+      GRAPEVINE_ASSIGN(const auto& kept, now_.Get(prefix_ + privatedata::kContentKind + std::string(id)));
+      if (!kept) hashes.insert(crypto::Sha256(rwset).ToString());
       return hashes.size() < kMaxSoughtUncommittedSets ? Result<void>() : SeekCommitted(std::exchange(hashes, {}));
     });
     return walked ? SeekCommitted(std::move(hashes)) : walked;
@@ -181,13 +176,12 @@ class PrivateComparison {
     }
     loss_.doubtful += hashes.size();
     for (std::optional<SetPlace> after; !hashes.empty() && !loss_.lost;) {
-      const auto missing = store_.ListMissing(after, kComparedMissingSets);
-      if (!missing) return std::unexpected(missing.error());
-      if (missing->empty()) break;
-      for (const auto& [place, record] : *missing) {
+      GRAPEVINE_ASSIGN(const auto& missing, store_.ListMissing(after, kComparedMissingSets));
+      if (missing.empty()) break;
+      for (const auto& [place, record] : missing) {
         if (hashes.contains(record.hash)) return NoteGone(place, /*was_proved=*/true);
       }
-      after = missing->back().first;
+      after = missing.back().first;
     }
     return {};
   }

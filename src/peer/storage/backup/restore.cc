@@ -55,18 +55,15 @@ Result<RestoreState> ReadRestoreState(base::FileSystem& files, const std::string
   state.is_pending = false;
   for (const char* const path : {"grapevine/private_data/CURRENT", "grapevine/incarnation"}) {
     if (!state.list->files.contains(path)) continue;
-    const auto is_unchanged = IsAsListed(files, data + "/" + path, state.list->files.at(path));
-    if (!is_unchanged) return std::unexpected(is_unchanged.error());
-    state.is_pending = *is_unchanged;
+    GRAPEVINE_ASSIGN(state.is_pending, IsAsListed(files, data + "/" + path, state.list->files.at(path)));
     break;
   }
   return state;
 }
 
 Result<void> RestoreLedgers(base::FileSystem& files, const std::string& data, bool is_pending) {
-  const auto channels = files.List(ChainsFolder(data));
-  if (!channels) return std::unexpected(channels.error());
-  for (const std::string& channel : *channels) {
+  GRAPEVINE_ASSIGN(const auto& channels, files.List(ChainsFolder(data)));
+  for (const std::string& channel : channels) {
     const std::string folder = ChainsFolder(data) + "/" + channel;
     const auto numbers = ledger::ListPresentBlockFiles(files, folder);
     if (!IsChannelName(channel) || !numbers) continue;  // Opening the channel reports a folder that cannot be read.
@@ -108,9 +105,8 @@ std::string BackupIdOf(const BackupContents& contents) {
 
 Result<std::optional<DataFolderState::Obstacle>> FindMixedBackup(base::FileSystem& files,
                                                                  const std::string& data_folder) {
-  const auto state = ReadRestoreState(files, data_folder);
-  if (!state) return std::unexpected(state.error());
-  const std::string trace = state->is_pending ? FindTraceOfPeer(files, data_folder) : "";
+  GRAPEVINE_ASSIGN(const auto& state, ReadRestoreState(files, data_folder));
+  const std::string trace = state.is_pending ? FindTraceOfPeer(files, data_folder) : "";
   if (trace.empty()) return std::nullopt;
   return DataFolderState::Obstacle{
       .rule = fmt::format("a backup was copied over a peer's files, such as '{}'", trace),
@@ -121,20 +117,18 @@ Result<std::optional<DataFolderState::Obstacle>> FindMixedBackup(base::FileSyste
 }
 
 Result<void> RefuseMixedBackup(base::FileSystem& files, const std::string& data_folder) {
-  const auto mixed = FindMixedBackup(files, data_folder);
-  if (!mixed) return std::unexpected(mixed.error());
-  return *mixed ? Fail(ErrorCode::kInvalid, "{}: {}", (*mixed)->rule, (*mixed)->remedy) : Result<void>();
+  GRAPEVINE_ASSIGN(const auto& mixed, FindMixedBackup(files, data_folder));
+  return mixed ? Fail(ErrorCode::kInvalid, "{}: {}", mixed->rule, mixed->remedy) : Result<void>();
 }
 
 Result<void> RestoreBackup(base::FileSystem& files, const std::string& data_folder) {
-  if (auto settled = BackupFolder::SettleLocked(files, data_folder); !settled) return settled;
-  const auto state = ReadRestoreState(files, data_folder);
-  if (!state) return std::unexpected(state.error());
-  if (!state->has_list) return {};
-  const std::string note = fmt::format("{} {}\n", BackupIdOf(state->list.value_or(BackupContents())),
+  GRAPEVINE_TRY(BackupFolder::SettleLocked(files, data_folder));
+  GRAPEVINE_ASSIGN(const auto& state, ReadRestoreState(files, data_folder));
+  if (!state.has_list) return {};
+  const std::string note = fmt::format("{} {}\n", BackupIdOf(state.list.value_or(BackupContents())),
                                        std::chrono::system_clock::now().time_since_epoch().count());
-  auto done = RestoreLedgers(files, data_folder, state->is_pending);
-  if (done && (!state->list || state->list->is_shared)) done = LinkSharedPackages(files, data_folder);
+  auto done = RestoreLedgers(files, data_folder, state.is_pending);
+  if (done && (!state.list || state.list->is_shared)) done = LinkSharedPackages(files, data_folder);
   if (done) done = ledger::WriteFileOnce(files, data_folder + "/grapevine", kRestoredNote, note);
   if (done) done = ledger::RemoveFileIfPresent(files, data_folder + "/" + kBackupList);
   return done ? files.SyncFolder(data_folder + "/grapevine") : done;

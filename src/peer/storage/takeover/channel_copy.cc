@@ -56,15 +56,13 @@ Result<std::optional<std::string>> ReadPart(base::FileSystem& files, const std::
   const auto file = files.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return std::nullopt;
   if (!file) return std::unexpected(file.error());
-  auto content = (*file)->ReadAt(offset, size);
-  if (!content) return std::unexpected(content.error());
-  return std::move(*content);
+  GRAPEVINE_ASSIGN(auto&& content, (*file)->ReadAt(offset, size));
+  return std::move(content);
 }
 
 Result<std::optional<CopyPosition>> ReadCopyPosition(base::FileSystem& files, const std::string& folder) {
-  const auto note = ReadPart(files, folder + "/" + kCopyPositionNote, 0, kMaxCopyNoteBytes);
-  if (!note) return std::unexpected(note.error());
-  std::istringstream text(note->value_or(""));
+  GRAPEVINE_ASSIGN(const auto& note, ReadPart(files, folder + "/" + kCopyPositionNote, 0, kMaxCopyNoteBytes));
+  std::istringstream text(note.value_or(""));
   CopyPosition at;
   text >> at.begin.file >> at.begin.offset >> at.end.file >> at.end.offset >> at.record_bytes >> at.digest;
   const bool is_sound = text && at.begin <= at.end && at.record_bytes <= at.end.offset;
@@ -97,23 +95,19 @@ class ChannelCopier {
       : files_(files), from_(from), to_(to), channel_(channel), control_(control) {}
 
   Result<CopiedChannel> Run() {
-    const auto continues = Resume();
-    if (!continues) return std::unexpected(continues.error());
-    if (!*continues) {
-      auto left_out = Begin();
-      if (!left_out) return std::unexpected(left_out.error());
-      if (!left_out->empty()) return CopiedChannel{.height = 0, .left_out = std::move(*left_out)};
+    GRAPEVINE_ASSIGN(const auto& continues, Resume());
+    if (!continues) {
+      GRAPEVINE_ASSIGN(auto&& left_out, Begin());
+      if (!left_out.empty()) return CopiedChannel{.height = 0, .left_out = std::move(left_out)};
     }
-    const auto start = ledger::ReadChainStart(files_, folder_);
-    if (!start) return std::unexpected(start.error());
-    height_ = start->first_block;
-    if (auto copied = CopyFiles(); !copied) return std::unexpected(copied.error());
+    GRAPEVINE_ASSIGN(const auto& start, ledger::ReadChainStart(files_, folder_));
+    height_ = start.first_block;
+    GRAPEVINE_TRY(CopyFiles());
     if (height_ == 0) return Fail(ErrorCode::kCorrupt, "'{}' has no complete block", source_);
     const std::string reset = source_ + "/" + kFabricResetNote;
-    const auto is_reset = ledger::FileExists(files_, reset);
-    if (!is_reset) return std::unexpected(is_reset.error());
-    auto done = *is_reset ? CopyFile(files_, reset, folder_ + "/" + kFabricResetNote)
-                          : RemoveNote(files_, folder_, kFabricResetNote);
+    GRAPEVINE_ASSIGN(const auto& is_reset, ledger::FileExists(files_, reset));
+    auto done = is_reset ? CopyFile(files_, reset, folder_ + "/" + kFabricResetNote)
+                         : RemoveNote(files_, folder_, kFabricResetNote);
     if (done) done = files_.SyncFolder(folder_);
     if (!done) return std::unexpected(done.error());
     return CopiedChannel{.height = height_};
@@ -135,21 +129,19 @@ class ChannelCopier {
 
   // Returns whether there is a copy that the Fabric peer's files continue.
   Result<bool> Resume() {
-    auto position = ReadCopyPosition(files_, folder_);
-    if (!position) return std::unexpected(position.error());
-    if (!*position) return false;
-    at_ = std::move(**position);
-    const auto digest = DigestInSource();
-    if (!digest) return std::unexpected(digest.error());
+    GRAPEVINE_ASSIGN(auto&& position, ReadCopyPosition(files_, folder_));
+    if (!position) return false;
+    at_ = std::move(*position);
+    GRAPEVINE_ASSIGN(const auto& digest, DigestInSource());
     const RecordLocation own = at_.InCopy(at_.end);
     const auto file = files_.OpenForRead(ledger::BlockFilePath(folder_, own.file));
     const auto size = file ? (*file)->Size() : std::unexpected(file.error());
     if (!size && size.error().code != ErrorCode::kNotFound) return std::unexpected(size.error());
     const bool is_whole = size.value_or(0) >= own.offset;
-    if (*digest == at_.digest && is_whole) {
-      const auto trusted = ReadPart(files_, folder_ + "/" + follower::kTrustedBlocksNote, 0, kMaxCopyNoteBytes);
-      if (!trusted) return std::unexpected(trusted.error());
-      is_trust_withdrawn_ = at_.end != at_.begin && !*trusted;
+    if (digest == at_.digest && is_whole) {
+      GRAPEVINE_ASSIGN(const auto& trusted,
+                       ReadPart(files_, folder_ + "/" + follower::kTrustedBlocksNote, 0, kMaxCopyNoteBytes));
+      is_trust_withdrawn_ = at_.end != at_.begin && !trusted;
       return true;
     }
     control_.log.Warn("channel {}: the take-over begins again, because {}", channel_,
@@ -159,15 +151,12 @@ class ChannelCopier {
 
   // Returns why the channel is left out, or an empty text.
   Result<std::string> Begin() {
-    if (auto discarded = DiscardChannelCopy(files_, to_, channel_); !discarded) {
-      return std::unexpected(discarded.error());
-    }
+    GRAPEVINE_TRY(DiscardChannelCopy(files_, to_, channel_));
     if (BeginsWithSnapshot(files_, from_, channel_)) return BeginWithSnapshot();
-    const auto numbers = ledger::ListBlockFiles(files_, source_);
-    if (!numbers) return std::unexpected(numbers.error());
-    const RecordLocation first{numbers->empty() ? 0 : numbers->front(), 0};
+    GRAPEVINE_ASSIGN(const auto& numbers, ledger::ListBlockFiles(files_, source_));
+    const RecordLocation first{numbers.empty() ? 0 : numbers.front(), 0};
     at_ = {.begin = first, .end = first, .record_bytes = 0, .digest = {}};
-    if (auto begun = MakeFolder(); !begun) return std::unexpected(begun.error());
+    GRAPEVINE_TRY(MakeFolder());
     return "";
   }
 
@@ -179,18 +168,16 @@ class ChannelCopier {
   }
 
   Result<std::string> BeginWithSnapshot() {
-    const auto is_dismissed = LeftOutRecords(files_, to_.folder()).IsDismissed(channel_);
-    if (!is_dismissed) return std::unexpected(is_dismissed.error());
-    if (*is_dismissed) return "it begins with a snapshot, and was dismissed with `grapevine channel leave`";
+    GRAPEVINE_ASSIGN(const auto& is_dismissed, LeftOutRecords(files_, to_.folder()).IsDismissed(channel_));
+    if (is_dismissed) return "it begins with a snapshot, and was dismissed with `grapevine channel leave`";
     const auto snapshot = FindFabricSnapshot(files_, from_, channel_, control_.snapshots_folder);
     if (!snapshot) return snapshot.error().message;
     const follower::SnapshotInfo& info = snapshot->info;
     at_ = {.begin = snapshot->next, .end = snapshot->next, .record_bytes = snapshot->record_bytes, .digest = {}};
     ledger::ChainStart start{info.last_block + 1, info.last_block_hash};
     // The earlier blocks cannot be validated here, so they are kept only with a Fabric peer's validation codes.
-    const auto is_unvalidated = ledger::FileExists(files_, source_ + "/" + ledger::kUnvalidatedMark);
-    if (!is_unvalidated) return std::unexpected(is_unvalidated.error());
-    if (!*is_unvalidated) {
+    GRAPEVINE_ASSIGN(const auto& is_unvalidated, ledger::FileExists(files_, source_ + "/" + ledger::kUnvalidatedMark));
+    if (!is_unvalidated) {
       start = snapshot->chain_start;
       at_ = {.begin = snapshot->first, .end = snapshot->first, .record_bytes = 0, .digest = {}};
     }
@@ -202,15 +189,13 @@ class ChannelCopier {
                                     SnapshotFolderOf(folder_), control_.stop);
     }
     if (!done && (done.error().code == ErrorCode::kCorrupt || done.error().code == ErrorCode::kNotFound)) {
-      if (auto removed = RemoveFolder(folder_); !removed) return std::unexpected(removed.error());
+      GRAPEVINE_TRY(RemoveFolder(folder_));
       return "its snapshot is damaged: remove it, and have the Fabric peer make another: " + done.error().message;
     }
     if (done) done = ledger::WriteChainStart(files_, folder_, start);
     if (!done) return std::unexpected(done.error());
-    auto digest = DigestInSource();
-    if (!digest) return digest;
-    at_.digest = std::move(*digest);
-    if (auto written = WritePosition(); !written) return std::unexpected(written.error());
+    GRAPEVINE_ASSIGN(at_.digest, DigestInSource());
+    GRAPEVINE_TRY(WritePosition());
     return "";
   }
 
@@ -221,20 +206,18 @@ class ChannelCopier {
   }
 
   Result<void> CopyFiles() {
-    auto numbers = ledger::ListBlockFiles(files_, source_);
-    if (!numbers) return std::unexpected(numbers.error());
-    auto own = ledger::ListBlockFiles(files_, folder_);
-    if (!own) return std::unexpected(own.error());
-    for (; !own->empty() && own->back() > at_.InCopy(at_.end).file; own->pop_back()) {
-      if (auto removed = files_.Remove(ledger::BlockFilePath(folder_, own->back())); !removed) return removed;
+    GRAPEVINE_ASSIGN(auto&& numbers, ledger::ListBlockFiles(files_, source_));
+    GRAPEVINE_ASSIGN(auto&& own, ledger::ListBlockFiles(files_, folder_));
+    for (; !own.empty() && own.back() > at_.InCopy(at_.end).file; own.pop_back()) {
+      GRAPEVINE_TRY(files_.Remove(ledger::BlockFilePath(folder_, own.back())));
     }
-    std::erase_if(*numbers, [&](std::uint64_t number) { return number < at_.end.file; });
+    std::erase_if(numbers, [&](std::uint64_t number) { return number < at_.end.file; });
     ImportStep step(control_, channel_, "copying block file");
-    for (const std::uint64_t number : *numbers) {
+    for (const std::uint64_t number : numbers) {
       const RecordLocation from = std::max(at_.end, RecordLocation{number, 0});
-      auto done = step.Reach(number - at_.begin.file + 1, numbers->back() - at_.begin.file + 1);
+      auto done = step.Reach(number - at_.begin.file + 1, numbers.back() - at_.begin.file + 1);
       if (done) done = CopyRest(from);
-      if (done && !is_damaged_) done = RecordProgress(from, number == numbers->back());
+      if (done && !is_damaged_) done = RecordProgress(from, number == numbers.back());
       if (done && control_.compress) done = SealCopiedFiles();
       if (!done) return done;
     }
@@ -245,11 +228,10 @@ class ChannelCopier {
   Result<void> SealCopiedFiles() {
     ImportStep step(control_, channel_, "compressing block file");
     for (std::uint64_t count = 1;; ++count) {
-      const auto sealed = ledger::SealNextBlockFile(files_, folder_, at_.InCopy(at_.end).file);
-      if (!sealed) return std::unexpected(sealed.error());
-      if (!*sealed) return {};
+      GRAPEVINE_ASSIGN(const auto& sealed, ledger::SealNextBlockFile(files_, folder_, at_.InCopy(at_.end).file));
+      if (!sealed) return {};
       // Several files wait only if an earlier round ran without compression.
-      if (auto goes_on = count > 1 ? step.Reach(count) : Result<void>(); !goes_on) return goes_on;
+      GRAPEVINE_TRY(count > 1 ? step.Reach(count) : Result<void>());
     }
   }
 
@@ -258,42 +240,37 @@ class ChannelCopier {
     const std::string source = ledger::BlockFilePath(source_, from.file);
     const RecordLocation own = at_.InCopy(from);
     if (from.offset == 0) return CopyFile(files_, source, ledger::BlockFilePath(folder_, own.file));
-    const auto original = files_.OpenForRead(source);
-    if (!original) return std::unexpected(original.error());
-    const auto copy = files_.OpenForAppend(ledger::BlockFilePath(folder_, own.file));
-    if (!copy) return std::unexpected(copy.error());
-    if (auto cut = (*copy)->Truncate(own.offset); !cut) return cut;
+    GRAPEVINE_ASSIGN(const auto& original, files_.OpenForRead(source));
+    GRAPEVINE_ASSIGN(const auto& copy, files_.OpenForAppend(ledger::BlockFilePath(folder_, own.file)));
+    GRAPEVINE_TRY(copy->Truncate(own.offset));
     for (std::uint64_t offset = from.offset;;) {
-      const auto piece = (*original)->ReadAt(offset, kAppendedPieceBytes);
-      if (!piece) return std::unexpected(piece.error());
-      if (piece->empty()) return (*copy)->Sync();
-      if (auto written = (*copy)->Append(*piece); !written) return written;
-      offset += piece->size();
+      GRAPEVINE_ASSIGN(const auto& piece, original->ReadAt(offset, kAppendedPieceBytes));
+      if (piece.empty()) return copy->Sync();
+      GRAPEVINE_TRY(copy->Append(piece));
+      offset += piece.size();
     }
   }
 
   Result<ledger::RecordReader> OpenCopied(RecordLocation own) const {
-    auto file = files_.OpenForRead(ledger::BlockFilePath(folder_, own.file));
-    if (!file) return std::unexpected(file.error());
-    return ledger::RecordReader(std::move(*file), own.offset, ledger::BlockFilesLimits().max_record_bytes);
+    GRAPEVINE_ASSIGN(auto&& file, files_.OpenForRead(ledger::BlockFilePath(folder_, own.file)));
+    return ledger::RecordReader(std::move(file), own.offset, ledger::BlockFilesLimits().max_record_bytes);
   }
 
   // Moves the position to the last complete record of a file that was just copied. Damage stays in the copy, so that
   // opening the ledger names it.
   Result<void> RecordProgress(RecordLocation from, bool is_last) {
     const RecordLocation own = at_.InCopy(from);
-    auto reader = OpenCopied(own);
-    if (!reader) return std::unexpected(reader.error());
-    auto next = reader->Next();
-    for (; next && next->state == ledger::ReadState::kRecord; next = reader->Next()) {
-      at_.end = {from.file, from.offset + reader->offset() - own.offset};
+    GRAPEVINE_ASSIGN(auto&& reader, OpenCopied(own));
+    auto next = reader.Next();
+    for (; next && next->state == ledger::ReadState::kRecord; next = reader.Next()) {
+      at_.end = {from.file, from.offset + reader.offset() - own.offset};
       at_.record_bytes = next->record.size();
     }
     if (!next) return std::unexpected(next.error());
     // The Fabric peer may be writing its last record, or have been killed while it did.
     const bool is_torn = is_last && next->state == ledger::ReadState::kIncomplete && next->plausible;
     is_damaged_ = !is_torn && next->state != ledger::ReadState::kEnd;
-    auto done = is_last && !is_damaged_ ? CutFile({own.file, reader->offset()}) : Result<void>();
+    auto done = is_last && !is_damaged_ ? CutFile({own.file, reader.offset()}) : Result<void>();
     if (done) done = files_.SyncFolder(folder_);
     return done && at_.end != at_.begin ? RecordLastBlock() : done;
   }
@@ -307,24 +284,19 @@ class ChannelCopier {
   }
 
   Result<void> RecordLastBlock() {
-    auto reader = OpenCopied(at_.InCopy({at_.end.file, at_.end.offset - at_.record_bytes}));
-    if (!reader) return std::unexpected(reader.error());
-    const auto last = reader->Next();
-    if (!last) return std::unexpected(last.error());
-    if (last->state != ledger::ReadState::kRecord) {
+    GRAPEVINE_ASSIGN(auto&& reader, OpenCopied(at_.InCopy({at_.end.file, at_.end.offset - at_.record_bytes})));
+    GRAPEVINE_ASSIGN(const auto& last, reader.Next());
+    if (last.state != ledger::ReadState::kRecord) {
       return Fail(ErrorCode::kCorrupt, "the copy in '{}' is damaged: remove that folder", folder_);
     }
-    height_ = last->block.header.number + 1;
-    auto digest = DigestOf(last->record);
-    if (!digest) return std::unexpected(digest.error());
-    at_.digest = std::move(*digest);
+    height_ = last.block.header.number + 1;
+    GRAPEVINE_ASSIGN(at_.digest, DigestOf(last.record));
     // Files that Grapevine once wrote have codes that no local peer has checked.
-    const auto is_unvalidated = ledger::FileExists(files_, source_ + "/" + ledger::kUnvalidatedMark);
-    if (!is_unvalidated) return std::unexpected(is_unvalidated.error());
-    if (is_trust_withdrawn_ || *is_unvalidated) return WritePosition();
+    GRAPEVINE_ASSIGN(const auto& is_unvalidated, ledger::FileExists(files_, source_ + "/" + ledger::kUnvalidatedMark));
+    if (is_trust_withdrawn_ || is_unvalidated) return WritePosition();
     // The position comes last, so that a crash does not look like a removal of this file.
     const auto written = ledger::WriteFileOnce(files_, folder_, follower::kTrustedBlocksNote,
-                                               follower::DescribeTrustedBlocks(last->block));
+                                               follower::DescribeTrustedBlocks(last.block));
     return written ? WritePosition() : written;
   }
 
@@ -359,31 +331,28 @@ Result<void> DiscardChannelCopy(base::FileSystem& files, DataFolder& to, const s
   const std::string folder = to.ImportFolder(channel);
   const auto names = files.List(folder);
   if (!names) return names.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(names.error());
-  const auto has_ledger = to.LedgerExists(channel);
-  if (!has_ledger) return std::unexpected(has_ledger.error());
-  if (*has_ledger) return RemoveFolder(folder);
-  const auto prepared = ReadPart(files, folder + "/" + kPreparedNote, 0, kMaxCopyNoteBytes);
-  if (!prepared) return std::unexpected(prepared.error());
+  GRAPEVINE_ASSIGN(const auto& has_ledger, to.LedgerExists(channel));
+  if (has_ledger) return RemoveFolder(folder);
+  GRAPEVINE_ASSIGN(const auto& prepared, ReadPart(files, folder + "/" + kPreparedNote, 0, kMaxCopyNoteBytes));
   auto done = RemoveNote(files, folder, kCopyPositionNote);
   for (const std::string& name : *names) {
     if (done && name.starts_with("blockfile_")) done = files.Remove(folder + "/" + name);
   }
   if (done) done = RemoveFolder(SnapshotFolderOf(folder));
-  if (done && *prepared) done = to.ImportState(channel).Remove();
-  if (done && *prepared && **prepared != kForeignPrivateData) done = to.RemovePrivateData(channel);
+  if (done && prepared) done = to.ImportState(channel).Remove();
+  if (done && prepared && *prepared != kForeignPrivateData) done = to.RemovePrivateData(channel);
   if (done) done = privatedata::ImportedSets(to.private_data(), channel).Clear();
   if (done) done = to.ForgetIndex(channel);
   return done ? RemoveFolder(folder) : done;
 }
 
 Result<void> DiscardOtherCopies(base::FileSystem& files, DataFolder& to, const std::set<std::string>& kept) {
-  const auto names = files.List(to.chains_folder());
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  GRAPEVINE_ASSIGN(const auto& names, files.List(to.chains_folder()));
+  for (const std::string& name : names) {
     if (!name.ends_with(kImportFolderEnd)) continue;
     const std::string channel = name.substr(0, name.size() - kImportFolderEnd.size());
     if (kept.contains(channel)) continue;
-    if (auto discarded = DiscardChannelCopy(files, to, channel); !discarded) return discarded;
+    GRAPEVINE_TRY(DiscardChannelCopy(files, to, channel));
   }
   return {};
 }

@@ -76,16 +76,15 @@ class FabricEraser::Round {
       : eraser_(eraser), channel_(channel), source_(source), target_(target), state_(state) {}
 
   Result<ErasureOutcome> Run() {
-    if (auto found = FindCollections(); !found) return std::unexpected(found.error());
+    GRAPEVINE_TRY(FindCollections());
     if (collections_.empty() || channel_.is_foreign || !MayHaveFabricDatabase(eraser_.folder_ + kFabricSetsPath)) {
       return ErasureOutcome();
     }
     if (!target_.obstacle.empty()) {
       return base::Fail(base::ErrorCode::kUnavailable, "its values are not taken over yet: {}", target_.obstacle);
     }
-    const auto is_ready = IsReady();
-    if (!is_ready) return std::unexpected(is_ready.error());
-    if (!*is_ready) return ErasureOutcome{.state = ErasureOutcome::State::kWaiting};
+    GRAPEVINE_ASSIGN(const auto& is_ready, IsReady());
+    if (!is_ready) return ErasureOutcome{.state = ErasureOutcome::State::kWaiting};
     // A purge that comes during a round waits for the next one, so each round ends.
     const bool was_working = channel_.has_work();
     auto done = was_working ? Result<void>() : Plan();
@@ -99,11 +98,10 @@ class FabricEraser::Round {
  private:
   // Finds the collections that can have removed values. A snapshot does not tell which ones had purges.
   Result<void> FindCollections() {
-    auto names = privatedata::ListCollections(state_, source_.organization);
-    if (!names) return std::unexpected(names.error());
-    for (const auto& [name, use] : source_.uses) names->push_back(name);
+    GRAPEVINE_ASSIGN(auto&& names, privatedata::ListCollections(state_, source_.organization));
+    for (const auto& [name, use] : source_.uses) names.push_back(name);
     privatedata::RightsFinder finder(*source_.chain);
-    for (const CollectionName& name : *names) {
+    for (const CollectionName& name : names) {
       auto rights = finder.Find(name, height_);
       if (!rights) return std::unexpected(rights.error());
       const auto use = source_.uses.find(name);
@@ -115,13 +113,10 @@ class FabricEraser::Round {
 
   // The node must have checked all that it has imported, and its purges must be those of this chain.
   Result<bool> IsReady() {
-    auto progress = own_.ReadProgress();
-    if (!progress) return std::unexpected(progress.error());
-    progress_ = std::move(*progress);
+    GRAPEVINE_ASSIGN(progress_, own_.ReadProgress());
     if (height_ < target_.height || progress_.is_comparing || progress_.is_searching()) return false;
-    const auto waiting = privatedata::ImportedSets(source_.store, name_).FindBlock(0);
-    if (!waiting) return std::unexpected(waiting.error());
-    return waiting->value_or(height_) >= height_;
+    GRAPEVINE_ASSIGN(const auto& waiting, privatedata::ImportedSets(source_.store, name_).FindBlock(0));
+    return waiting.value_or(height_) >= height_;
   }
 
   Result<void> Plan() {
@@ -141,17 +136,15 @@ class FabricEraser::Round {
   }
 
   Result<void> Begin() {
-    const auto id = LastFabricTransaction(eraser_.files_, eraser_.folder_, name_);
-    if (!id) return std::unexpected(id.error());
-    const auto is_own_chain = id->empty() ? true : state_.HasTransaction(*id);
-    if (!is_own_chain) return std::unexpected(is_own_chain.error());
-    if (!*is_own_chain) {
+    GRAPEVINE_ASSIGN(const auto& id, LastFabricTransaction(eraser_.files_, eraser_.folder_, name_));
+    GRAPEVINE_ASSIGN(const auto& is_own_chain, id.empty() ? true : state_.HasTransaction(id));
+    if (!is_own_chain) {
       channel_.is_foreign = true;
       eraser_.log_.Warn("channel {}: the Fabric peer's private data is left alone, because it belongs to another chain",
                         name_);
       return {};
     }
-    if (auto opened = eraser_.Open(); !opened) return opened;
+    GRAPEVINE_TRY(eraser_.Open());
     channel_.has_begun = true;
     channel_.rewrites = !eraser_.clean_.contains(name_);
     PlanAll();
@@ -171,22 +164,20 @@ class FabricEraser::Round {
   }
 
   Result<void> PlanPurges() {
-    if (auto opened = eraser_.Open(); !opened) return opened;
-    const auto has_index = HasFabricKeyIndex(*eraser_.sets_);
-    if (!has_index) return std::unexpected(has_index.error());
-    if (!*has_index) {
+    GRAPEVINE_TRY(eraser_.Open());
+    GRAPEVINE_ASSIGN(const auto& has_index, HasFabricKeyIndex(*eraser_.sets_));
+    if (!has_index) {
       PlanAll();
       return {};
     }
     for (std::optional<privatedata::KeyPurge> last;;) {
-      const auto purges = own_.ListPurges(last, kListedPurgesAtOnce);
-      if (!purges) return std::unexpected(purges.error());
-      if (purges->empty()) return {};
-      for (const privatedata::KeyPurge& purge : *purges) {
+      GRAPEVINE_ASSIGN(const auto& purges, own_.ListPurges(last, kListedPurgesAtOnce));
+      if (purges.empty()) return {};
+      for (const privatedata::KeyPurge& purge : purges) {
         if (purge.place.block < channel_.purges_from) continue;
-        if (auto planned = PlanPurge(purge); !planned) return planned;
+        GRAPEVINE_TRY(PlanPurge(purge));
       }
-      last = purges->back();
+      last = purges.back();
     }
   }
 
@@ -206,9 +197,8 @@ class FabricEraser::Round {
       return true;
     });
     if (!scanned || has_set || eraser_.state_ == nullptr) return scanned;
-    const auto hashed = eraser_.state_->Get(FabricHashesPrefix(name_, collection) + purge.key_hash);
-    if (!hashed) return std::unexpected(hashed.error());
-    if (*hashed) PlanPrefix(kFabricState, FabricValuesPrefix(name_, collection));
+    GRAPEVINE_ASSIGN(const auto& hashed, eraser_.state_->Get(FabricHashesPrefix(name_, collection) + purge.key_hash));
+    if (hashed) PlanPrefix(kFabricState, FabricValuesPrefix(name_, collection));
     return {};
   }
 
@@ -236,7 +226,7 @@ class FabricEraser::Round {
   LevelDbIndex& DatabaseOf(FabricStore store) const { return store == kFabricSets ? *eraser_.sets_ : *eraser_.state_; }
 
   Result<void> Work() {
-    if (auto opened = eraser_.Open(); !opened) return opened;
+    GRAPEVINE_TRY(eraser_.Open());
     if (eraser_.state_ == nullptr) {
       channel_.todo[kFabricState].clear();
       channel_.garbage[kFabricState] = {};
@@ -280,28 +270,25 @@ class FabricEraser::Round {
   }
 
   Result<void> Examine(FabricStore store) {
-    const auto records = TakeRecords(store);
-    if (!records) return std::unexpected(records.error());
+    GRAPEVINE_ASSIGN(const auto& records, TakeRecords(store));
     FabricRemoval removal({*eraser_.sets_, eraser_.state_.get(), UsesCouchDb(eraser_.folder_)}, name_, own_,
                           *source_.chain, state_, height_);
-    for (const auto& [key, record] : *records) {
-      auto examined = store == kFabricSets ? removal.ExamineSet(key, record) : removal.ExamineValue(key, record);
-      if (!examined) return examined;
+    for (const auto& [key, record] : records) {
+      GRAPEVINE_TRY(store == kFabricSets ? removal.ExamineSet(key, record) : removal.ExamineValue(key, record));
     }
-    const auto changes = removal.Write();
-    if (!changes) return std::unexpected(changes.error());
-    for (const std::string& key : changes->set_keys) channel_.garbage[kFabricSets].Add(key, key + '\0');
-    for (const std::string& key : changes->state_keys) channel_.garbage[kFabricState].Add(key, key + '\0');
-    for (const auto& [collection, found] : changes->expiries) channel_.expiries[collection].Include(found);
-    channel_.spared.insert(changes->spared.begin(), changes->spared.end());
-    channel_.removed_values += changes->values;
-    if (changes->withdrawn.empty()) return {};
-    const privatedata::SetPlace& first = changes->withdrawn.front();
+    GRAPEVINE_ASSIGN(const auto& changes, removal.Write());
+    for (const std::string& key : changes.set_keys) channel_.garbage[kFabricSets].Add(key, key + '\0');
+    for (const std::string& key : changes.state_keys) channel_.garbage[kFabricState].Add(key, key + '\0');
+    for (const auto& [collection, found] : changes.expiries) channel_.expiries[collection].Include(found);
+    channel_.spared.insert(changes.spared.begin(), changes.spared.end());
+    channel_.removed_values += changes.values;
+    if (changes.withdrawn.empty()) return {};
+    const privatedata::SetPlace& first = changes.withdrawn.front();
     eraser_.log_.Warn(
         "channel {}: {} sets with removed values have left the Fabric peer's store as a whole, first of collection "
         "'{}' of chaincode '{}' in block {}. Unless its world state has their other keys, it takes them only from "
         "another peer: if none has them, write them again before you change to Fabric",
-        name_, changes->withdrawn.size(), first.collection, first.chaincode, first.block);
+        name_, changes.withdrawn.size(), first.collection, first.chaincode, first.block);
     return {};
   }
 
@@ -329,7 +316,7 @@ class FabricEraser::Round {
         std::ranges::any_of(source_.uses, [](const auto& use) { return use.second.purged + use.second.expired > 0; });
     // The genesis block has no private data.
     if (!has_removed || channel_.is_foreign || target_.height <= 1 || !UsesCouchDb(eraser_.folder_)) return outcome;
-    if (auto counted = CountLackingValues(); !counted) return std::unexpected(counted.error());
+    GRAPEVINE_TRY(CountLackingValues());
     outcome.troubles.push_back(DescribeCouchDb());
     return outcome;
   }
@@ -338,14 +325,12 @@ class FabricEraser::Round {
     if (channel_.lacks_live_values && channel_.damage == progress_.damage) return {};
     const privatedata::CommittedReader sets(source_.store, name_, std::make_shared<privatedata::ReaderHeights>());
     sets.guard()->organization = source_.organization;
-    const auto names = privatedata::ListCollections(state_, source_.organization);
-    if (!names) return std::unexpected(names.error());
+    GRAPEVINE_ASSIGN(const auto& names, privatedata::ListCollections(state_, source_.organization));
     bool lacks = false;
-    for (const CollectionName& name : *names) {
-      const auto loss = privatedata::CountLoss(sets, state_, name, /*checks_unseen=*/true);
-      if (!loss) return std::unexpected(loss.error());
+    for (const CollectionName& name : names) {
+      GRAPEVINE_ASSIGN(const auto& loss, privatedata::CountLoss(sets, state_, name, /*checks_unseen=*/true));
       // The values of the blocks that the store has yet to process are on their way.
-      lacks = lacks || (loss->keys > 0 && loss->first_block < height_);
+      lacks = lacks || (loss.keys > 0 && loss.first_block < height_);
     }
     channel_.lacks_live_values = lacks;
     channel_.damage = progress_.damage;
@@ -391,9 +376,8 @@ Result<ErasureOutcome> FabricEraser::Step(ErasureSource& source, const ErasureTa
   if (channel != nullptr && source.is_new && channel->has_garbage()) clean_.erase(source.channel);
   if (channel == nullptr || source.is_new) channel = std::make_unique<Channel>();
   if (!source.chain->is_open()) return ErasureOutcome{.state = ErasureOutcome::State::kWaiting};
-  const auto state = source.chain->Freeze();
-  if (!state) return std::unexpected(state.error());
-  auto outcome = Round(*this, *channel, source, target, **state).Run();
+  GRAPEVINE_ASSIGN(const auto& state, source.chain->Freeze());
+  auto outcome = Round(*this, *channel, source, target, *state).Run();
   if (!outcome) {
     channels_.erase(source.channel);
     clean_.erase(source.channel);
@@ -415,14 +399,11 @@ Result<void> FabricEraser::Open() {
     std::istringstream names(note.starts_with(openings) ? note.substr(openings.size()) : "");
     for (std::string name; names >> name;) clean_.insert(name);
   }
-  auto sets = LevelDbIndex::Open(folder_ + kFabricSetsPath, LevelDbIndex::Damage::kAsFabric);
-  if (!sets) return std::unexpected(sets.error());
+  GRAPEVINE_ASSIGN(auto&& sets, LevelDbIndex::Open(folder_ + kFabricSetsPath, LevelDbIndex::Damage::kAsFabric));
   if (MayHaveFabricDatabase(folder_ + kFabricStatePath)) {
-    auto state = LevelDbIndex::Open(folder_ + kFabricStatePath, LevelDbIndex::Damage::kAsFabric);
-    if (!state) return std::unexpected(state.error());
-    state_ = std::move(*state);
+    GRAPEVINE_ASSIGN(state_, LevelDbIndex::Open(folder_ + kFabricStatePath, LevelDbIndex::Damage::kAsFabric));
   }
-  sets_ = std::move(*sets);
+  sets_ = std::move(sets);
   return {};
 }
 

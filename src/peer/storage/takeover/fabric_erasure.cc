@@ -18,17 +18,16 @@ namespace {
 constexpr std::size_t kFabricDeletionsPerWrite = 10'000;
 
 Result<void> EraseFabricKeys(const std::string& path, const std::string& channel) {
-  const auto database = LevelDbIndex::Open(path, LevelDbIndex::Damage::kAsFabric);
-  if (!database) return std::unexpected(database.error());
+  GRAPEVINE_ASSIGN(const auto& database, LevelDbIndex::Open(path, LevelDbIndex::Damage::kAsFabric));
   const std::string prefix = channel + '\0';
   base::IndexBatch batch;
-  auto done = privatedata::WalkKeys(**database, prefix, [&](base::ByteView rest) -> Result<void> {
+  auto done = privatedata::WalkKeys(*database, prefix, [&](base::ByteView rest) -> Result<void> {
     batch.Delete(prefix + std::string(rest));
     if (batch.changes.size() < kFabricDeletionsPerWrite) return {};
-    return (*database)->Write(std::exchange(batch, {}), false);
+    return database->Write(std::exchange(batch, {}), false);
   });
-  if (done) done = (*database)->Write(batch, true);
-  return done ? (*database)->Erase(prefix, channel + '\1') : done;
+  if (done) done = database->Write(batch, true);
+  return done ? database->Erase(prefix, channel + '\1') : done;
 }
 
 }  // namespace

@@ -61,11 +61,10 @@ std::uint64_t FirstNumberIn(ByteView message) {
 
 // Writes one value durably into a database, which is made if it is not there.
 Result<void> PutInto(const std::string& database, std::string key, std::string value) {
-  const auto index = LevelDbIndex::Open(database, LevelDbIndex::Damage::kAsFabric);
-  if (!index) return std::unexpected(index.error());
+  GRAPEVINE_ASSIGN(const auto& index, LevelDbIndex::Open(database, LevelDbIndex::Damage::kAsFabric));
   base::IndexBatch batch;
   batch.Put(std::move(key), std::move(value));
-  return (*index)->Write(batch, true);
+  return index->Write(batch, true);
 }
 
 // Returns the sizes of a database's manifests and of the files that name the current one.
@@ -86,12 +85,10 @@ Result<bool> HasMoreThanGenesisBlock(base::FileSystem& files, const std::string&
   if (!numbers || numbers->empty()) return false;
   if (numbers->back() > 0) return true;
   auto file = files.OpenForRead(ledger::BlockFilePath(folder, 0));
-  const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-  if (!size) return std::unexpected(size.error());
+  GRAPEVINE_ASSIGN(const auto& size, file ? (*file)->Size() : std::unexpected(file.error()));
   ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes);
-  const auto first = reader.Next();
-  if (!first) return std::unexpected(first.error());
-  return *size > std::max(first->record.size(), genesis_bytes);
+  GRAPEVINE_ASSIGN(const auto& first, reader.Next());
+  return size > std::max(first.record.size(), genesis_bytes);
 }
 
 }  // namespace
@@ -114,28 +111,25 @@ std::uint64_t HeightOfFabricBlocks(base::FileSystem& files, const std::string& f
 
 Result<void> VisitFabricBlocks(base::FileSystem& files, const std::string& path,
                                const std::function<bool(const ledger::BlockView&)>& visit) {
-  auto file = files.OpenForRead(path);
-  if (!file) return std::unexpected(file.error());
-  ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes,
+  GRAPEVINE_ASSIGN(auto&& file, files.OpenForRead(path));
+  ledger::RecordReader reader(std::move(file), 0, ledger::BlockFilesLimits().max_record_bytes,
                               ledger::RecordReader::kSingleBytes);
   for (;;) {
-    const auto next = reader.Next();
-    if (!next) return std::unexpected(next.error());
-    if (next->state == ledger::ReadState::kMalformed) {
-      return Fail(ErrorCode::kCorrupt, "'{}' is damaged: {}", path, next->problem);
+    GRAPEVINE_ASSIGN(const auto& next, reader.Next());
+    if (next.state == ledger::ReadState::kMalformed) {
+      return Fail(ErrorCode::kCorrupt, "'{}' is damaged: {}", path, next.problem);
     }
-    if (next->state != ledger::ReadState::kRecord || !visit(next->block)) return {};
+    if (next.state != ledger::ReadState::kRecord || !visit(next.block)) return {};
   }
 }
 
 Result<std::string> LastFabricTransaction(base::FileSystem& files, const std::string& folder,
                                           const std::string& channel) {
   const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
-  auto numbers = ledger::ListBlockFiles(files, blocks);
-  if (!numbers) return std::unexpected(numbers.error());
+  GRAPEVINE_ASSIGN(auto&& numbers, ledger::ListBlockFiles(files, blocks));
   std::string id;
-  for (; !numbers->empty() && id.empty(); numbers->pop_back()) {
-    const auto read = VisitFabricBlocks(files, ledger::BlockFilePath(blocks, numbers->back()), [&](const auto& block) {
+  for (; !numbers.empty() && id.empty(); numbers.pop_back()) {
+    const auto read = VisitFabricBlocks(files, ledger::BlockFilePath(blocks, numbers.back()), [&](const auto& block) {
       const std::size_t valid = ledger::TransactionCodes(block).value_or("").rfind('\0');
       if (valid != ByteView::npos) id = ledger::TransactionId(block.transactions[valid]);
       return true;
@@ -159,12 +153,8 @@ Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files
   if (flock(lock, LOCK_SH | LOCK_NB) != 0) {
     return Fail(ErrorCode::kUnavailable, "the Fabric peer of '{}' is running: stop it first", opened->folder_);
   }
-  auto ledgers = opened->OpenCopy(kLedgersPath);
-  if (!ledgers) return std::unexpected(ledgers.error());
-  opened->ledgers_ = std::move(*ledgers);
-  auto private_data = opened->OpenCopy(kFabricSetsPath);
-  if (!private_data) return std::unexpected(private_data.error());
-  opened->private_data_ = std::move(*private_data);
+  GRAPEVINE_ASSIGN(opened->ledgers_, opened->OpenCopy(kLedgersPath));
+  GRAPEVINE_ASSIGN(opened->private_data_, opened->OpenCopy(kFabricSetsPath));
   for (auto [path, database] :
        {std::pair(kTransientPath, &opened->uncommitted_), std::pair(kBookkeeperPath, &opened->bookkeeper_)}) {
     auto copy = opened->OpenCopy(path);
@@ -183,18 +173,15 @@ Result<std::unique_ptr<FabricFolder>> FabricFolder::OpenRunning(base::FileSystem
   std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), scratch, -1));
   for (auto [path, database] :
        {std::pair(kLedgersPath, &opened->ledgers_), std::pair(kFabricSetsPath, &opened->private_data_)}) {
-    auto copy = opened->OpenCopy(path);
-    if (!copy) return std::unexpected(copy.error());
-    *database = std::move(*copy);
+    GRAPEVINE_ASSIGN(*database, opened->OpenCopy(path));
   }
   return opened;
 }
 
 Result<bool> FabricFolder::HasChannels(base::FileSystem& files, std::string folder, const std::string& scratch) {
-  const auto ledgers = FabricFolder(files, std::move(folder), scratch, -1).OpenCopy(kLedgersPath);
-  if (!ledgers) return std::unexpected(ledgers.error());
+  GRAPEVINE_ASSIGN(const auto& ledgers, FabricFolder(files, std::move(folder), scratch, -1).OpenCopy(kLedgersPath));
   bool has_channels = false;
-  const auto scanned = (*ledgers)->Scan(ByteView(&kLedgerKind, 1), [&](ByteView, ByteView) {
+  const auto scanned = ledgers->Scan(ByteView(&kLedgerKind, 1), [&](ByteView, ByteView) {
     has_channels = true;
     return false;
   });
@@ -206,9 +193,7 @@ Result<const base::KeyValueIndex*> FabricFolder::OpenState() const {
   if (state_ != nullptr) return state_.get();
   const auto names = files_.List(folder_ + kFabricStatePath);
   if (!names && names.error().code == ErrorCode::kNotFound) return nullptr;
-  auto copy = OpenCopy(kFabricStatePath);
-  if (!copy) return std::unexpected(copy.error());
-  state_ = std::move(*copy);
+  GRAPEVINE_ASSIGN(state_, OpenCopy(kFabricStatePath));
   return state_.get();
 }
 
@@ -231,23 +216,21 @@ Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::s
       if (!copy) return base::Wrap(copy.error(), "a copy of '{}' does not open", from);
       return std::move(*copy);
     }
-    if (auto removed = RemoveFolder(to); !removed) return std::unexpected(removed.error());
+    GRAPEVINE_TRY(RemoveFolder(to));
   }
   return Fail(ErrorCode::kUnavailable, "'{}' changes too fast to be read: try again under less load", from);
 }
 
 Result<void> FabricFolder::CopyDatabase(const std::string& from, const std::string& to) const {
-  const auto names = files_.List(from);
-  if (!names) return std::unexpected(names.error());
-  if (auto made = files_.MakeFolder(to); !made) return std::unexpected(made.error());
-  for (const std::string& file : *names) {
+  GRAPEVINE_ASSIGN(const auto& names, files_.List(from));
+  GRAPEVINE_TRY(files_.MakeFolder(to));
+  for (const std::string& file : names) {
     if (file == "LOCK" || file == "LOG") continue;
     const bool is_table = file.ends_with(".ldb") || file.ends_with(".sst");
     std::error_code error;
     if (is_table) fs::create_symlink(fs::absolute(from + "/" + file, error), to + "/" + file, error);
     if (is_table && !error) continue;
-    if (auto copied = CopyFile(files_, from + "/" + file, to + "/" + file); !copied)
-      return std::unexpected(copied.error());
+    GRAPEVINE_TRY(CopyFile(files_, from + "/" + file, to + "/" + file));
   }
   return {};
 }
@@ -275,35 +258,30 @@ Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
   });
   if (!scanned) return std::unexpected(scanned.error());
   for (FabricLedger& ledger : ledgers) {
-    const auto last = private_data_->Get(ledger.channel + '\0' + kLastBlockKind);
-    if (!last) return std::unexpected(last.error());
-    if (*last) ledger.private_height = FirstNumberIn("\x08" + **last) + 1;  // with a tag, a varint is a message
+    GRAPEVINE_ASSIGN(const auto& last, private_data_->Get(ledger.channel + '\0' + kLastBlockKind));
+    if (last) ledger.private_height = FirstNumberIn("\x08" + *last) + 1;  // with a tag, a varint is a message
     ledger.height = HeightOfFabricBlocks(files_, BlocksOf(ledger.channel));
-    auto missing = ReadMissingSets(*private_data_, ledger.channel);
-    if (!missing) return std::unexpected(missing.error());
-    ledger.missing_sets = std::move(*missing);
+    GRAPEVINE_ASSIGN(ledger.missing_sets, ReadMissingSets(*private_data_, ledger.channel));
   }
   return ledgers;
 }
 
 Result<void> FabricFolder::ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const {
   if (uncommitted_ == nullptr) return {};
-  const auto has_none = HasOnlyMirrorEntries(*uncommitted_, channel, LastOpeningOf(folder_ + kTransientPath));
-  if (!has_none) return std::unexpected(has_none.error());
-  return *has_none ? Result<void>() : ForEachTransientSet(*uncommitted_, channel, visit);
+  GRAPEVINE_ASSIGN(const auto& has_none,
+                   HasOnlyMirrorEntries(*uncommitted_, channel, LastOpeningOf(folder_ + kTransientPath)));
+  return has_none ? Result<void>() : ForEachTransientSet(*uncommitted_, channel, visit);
 }
 
 Result<void> FabricFolder::ForEachMirroredSet(const std::string& channel, const VisitPushedSet& visit) const {
   if (uncommitted_ == nullptr) return {};
   const std::string prefix = MirrorKey(channel, MirrorRecord::kPending);
   return privatedata::WalkKeys(*uncommitted_, prefix, [&](ByteView id) -> Result<void> {
-    const auto record = uncommitted_->Get(prefix + std::string(id));
-    if (!record) return std::unexpected(record.error());
-    const auto entry = TransientEntry::Decode(record->value_or(""));
+    GRAPEVINE_ASSIGN(const auto& record, uncommitted_->Get(prefix + std::string(id)));
+    const auto entry = TransientEntry::Decode(record.value_or(""));
     if (!entry) return {};
-    const auto sets = ReadTransientEntry(*uncommitted_, channel, *entry);
-    if (!sets) return std::unexpected(sets.error());
-    return sets->empty() ? Result<void>() : visit(sets->front());  // The Fabric peer may have committed it.
+    GRAPEVINE_ASSIGN(const auto& sets, ReadTransientEntry(*uncommitted_, channel, *entry));
+    return sets.empty() ? Result<void>() : visit(sets.front());  // The Fabric peer may have committed it.
   });
 }
 
@@ -361,32 +339,30 @@ Result<std::vector<std::string>> FabricFolder::CopyPackages(const std::string& t
   auto names = files_.List(from);
   if (!names && names.error().code == ErrorCode::kNotFound) return std::vector<std::string>();
   if (!names) return names;
-  if (auto made = files_.MakeFolder(to); !made) return std::unexpected(made.error());
+  GRAPEVINE_TRY(files_.MakeFolder(to));
   std::vector<std::string> copied;
   for (const std::string& name : *names) {
     std::error_code error;
     if (!name.ends_with(".tar.gz") || fs::exists(to + "/" + name, error)) continue;
-    if (auto done = CopyFile(files_, from + "/" + name, to + "/" + name); !done) return std::unexpected(done.error());
+    GRAPEVINE_TRY(CopyFile(files_, from + "/" + name, to + "/" + name));
     copied.push_back(name);
   }
-  if (auto synced = files_.SyncFolder(to); !synced) return std::unexpected(synced.error());
+  GRAPEVINE_TRY(files_.SyncFolder(to));
   return copied;
 }
 
 // The peer makes indexes and state from the block when it starts. The channel counts only after the last step.
 Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, const std::string& channel,
                             ByteView genesis) {
-  auto block = ledger::ParseBlock(genesis);
-  if (!block) return std::unexpected(block.error());
-  const std::string all_valid(block->transactions.size(), '\0');
-  block->metadata.resize(std::max(block->metadata.size(), ledger::kTransactionsFilterSlot + 1));
-  block->metadata[ledger::kTransactionsFilterSlot] = all_valid;
+  GRAPEVINE_ASSIGN(auto&& block, ledger::ParseBlock(genesis));
+  const std::string all_valid(block.transactions.size(), '\0');
+  block.metadata.resize(std::max(block.metadata.size(), ledger::kTransactionsFilterSlot + 1));
+  block.metadata[ledger::kTransactionsFilterSlot] = all_valid;
   std::string record;
-  ledger::AppendRecord(record, *block);
+  ledger::AppendRecord(record, block);
   const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
-  const auto has_blocks = HasMoreThanGenesisBlock(files, blocks, record.size());
-  if (!has_blocks) return std::unexpected(has_blocks.error());
-  if (*has_blocks || HeightOfFabricBlocks(files, blocks) > 1) {
+  GRAPEVINE_ASSIGN(const auto& has_blocks, HasMoreThanGenesisBlock(files, blocks, record.size()));
+  if (has_blocks || HeightOfFabricBlocks(files, blocks) > 1) {
     return Fail(ErrorCode::kInvalid, "'{}' has blocks that it does not list; restore its ledgersData, or remove them",
                 blocks);
   }
@@ -401,14 +377,12 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
 Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!fs::exists(folder + kLedgersPath, error) && !error) return false;
-  const auto ledgers = LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kAsFabric);
-  if (!ledgers) return std::unexpected(ledgers.error());
-  const auto metadata = (*ledgers)->Get(kLedgerKind + channel);
-  if (!metadata) return std::unexpected(metadata.error());
-  if (!*metadata || FirstNumberIn(**metadata) == kLedgerLeaving) return false;
+  GRAPEVINE_ASSIGN(const auto& ledgers, LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(const auto& metadata, ledgers->Get(kLedgerKind + channel));
+  if (!metadata || FirstNumberIn(*metadata) == kLedgerLeaving) return false;
   base::IndexBatch batch;
-  batch.Put(kLedgerKind + channel, **metadata + wire::FieldWriter().Integer(1, kLedgerLeaving).Take());
-  if (auto written = (*ledgers)->Write(batch, true); !written) return std::unexpected(written.error());
+  batch.Put(kLedgerKind + channel, *metadata + wire::FieldWriter().Integer(1, kLedgerLeaving).Take());
+  GRAPEVINE_TRY(ledgers->Write(batch, true));
   return true;
 }
 

@@ -16,9 +16,8 @@ constexpr std::uint64_t kFabricGapBytes = std::uint64_t{8} << 20;
 // LevelDbIndex::Erase deletes the keys at both ends of its range, so they must not be in use.
 base::Result<std::string> UnusedKeyBehind(const LevelDbIndex& database, std::string key) {
   for (;;) {
-    const auto record = database.Get(key += '\xff');
-    if (!record) return std::unexpected(record.error());
-    if (!*record) return key;
+    GRAPEVINE_ASSIGN(const auto& record, database.Get(key += '\xff'));
+    if (!record) return key;
   }
 }
 
@@ -47,9 +46,8 @@ base::Result<void> FabricGarbage::EraseSlice(LevelDbIndex& database) {
     end = next->second;
   }
   const auto below = UnusedKeyBehind(database, StemBelow(first));
-  const auto behind = below ? UnusedKeyBehind(database, std::move(end)) : below;
-  if (!behind) return std::unexpected(behind.error());
-  auto erased = database.Erase(*below, *behind);
+  GRAPEVINE_ASSIGN(const auto& behind, below ? UnusedKeyBehind(database, std::move(end)) : below);
+  auto erased = database.Erase(*below, behind);
   if (erased) ranges_.erase(ranges_.begin(), next);
   return erased;
 }

@@ -38,9 +38,7 @@ class Importer {
       : files_(files), from_(from), to_(to), requests_folder_(SnapshotRequestsFolder(to.folder())), control_(control) {}
 
   Result<ImportedLedger> Import(const FabricLedger& ledger) {
-    const auto exists = to_.LedgerExists(ledger.channel);
-    if (!exists) return std::unexpected(exists.error());
-    const bool was_here = *exists;
+    GRAPEVINE_ASSIGN(const bool was_here, to_.LedgerExists(ledger.channel));
     ImportedLedger imported{.channel = ledger.channel,
                             .height = ledger.height,
                             .private_sets = 0,
@@ -55,15 +53,13 @@ class Importer {
       auto done = ContinueLedger(files_, from_.folder(), ledger, to_, control_);
       if (done) done = ForgetPreparedPosition(ledger.channel, to_.LedgerFolder(ledger.channel));
       if (!done) return std::unexpected(done.error());
-      const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
-      if (!sets) return std::unexpected(sets.error());
-      imported.private_sets = *sets;
+      GRAPEVINE_ASSIGN(imported.private_sets, ImportPrivateSets(from_, ledger, to_.private_data(), control_));
     } else if (auto added = AddChannel(ledger, imported); !added) {
       return std::unexpected(IsFullDisk(added.error()) ? FreeDisk(ledger.channel, added.error()) : added.error());
     } else if (!imported.left_out.empty()) {
       return imported;
     }
-    if (auto merged = MergeSnapshotRequests(ledger.channel); !merged) return std::unexpected(merged.error());
+    GRAPEVINE_TRY(MergeSnapshotRequests(ledger.channel));
     return imported;
   }
 
@@ -94,12 +90,11 @@ class Importer {
   Result<void> ForgetPreparedPosition(const std::string& channel, const std::string& folder) {
     const auto file = files_.OpenForRead(folder + "/" + kPreparedNote);
     if (!file) return file.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(file.error());
-    const auto note = (*file)->ReadAt(0, kMaxPreparedNoteBytes);
-    if (!note) return std::unexpected(note.error());
-    if (*note == "0" || *note == kForeignPrivateData) return {};
+    GRAPEVINE_ASSIGN(const auto& note, (*file)->ReadAt(0, kMaxPreparedNoteBytes));
+    if (note == "0" || note == kForeignPrivateData) return {};
     base::IndexBatch batch;
     privatedata::ImportedSets(to_.private_data(), channel).SetPosition(0, batch);
-    if (auto written = to_.private_data().Write(batch, true); !written) return written;
+    GRAPEVINE_TRY(to_.private_data().Write(batch, true));
     return ledger::WriteFileOnce(files_, folder, kPreparedNote, "0");
   }
 
@@ -112,18 +107,14 @@ class Importer {
   }
 
   Result<void> AddChannel(const FabricLedger& ledger, ImportedLedger& imported) {
-    auto copied = UpdateChannelCopy(files_, from_.folder(), to_, ledger.channel, control_);
-    if (!copied) return std::unexpected(copied.error());
-    imported.left_out = std::move(copied->left_out);
+    GRAPEVINE_ASSIGN(auto&& copied, UpdateChannelCopy(files_, from_.folder(), to_, ledger.channel, control_));
+    imported.left_out = std::move(copied.left_out);
     if (!imported.left_out.empty()) return {};
-    if (auto forgotten = ForgetPreparedPosition(ledger.channel, to_.ImportFolder(ledger.channel)); !forgotten) {
-      return forgotten;
-    }
-    if (auto forgotten = ForgetEarlierProgress(ledger.channel); !forgotten) return forgotten;
-    const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_, /*is_new=*/true);
-    if (!sets) return std::unexpected(sets.error());
-    imported.private_sets = *sets;
-    if (auto adopted = AdoptChannelCopy(files_, to_, ledger.channel, ledger.is_paused); !adopted) return adopted;
+    GRAPEVINE_TRY(ForgetPreparedPosition(ledger.channel, to_.ImportFolder(ledger.channel)));
+    GRAPEVINE_TRY(ForgetEarlierProgress(ledger.channel));
+    GRAPEVINE_ASSIGN(const auto& sets, ImportPrivateSets(from_, ledger, to_.private_data(), control_, /*is_new=*/true));
+    imported.private_sets = sets;
+    GRAPEVINE_TRY(AdoptChannelCopy(files_, to_, ledger.channel, ledger.is_paused));
     if (ledger.is_paused) {
       control_.log.Info("channel {0}: paused, as it is at the Fabric peer; `grapevine node resume -c {0}` opens it",
                         ledger.channel);
@@ -137,18 +128,16 @@ class Importer {
     const auto now = from_.SnapshotRequests(channel);
     if (!now && now.error().code == ErrorCode::kNotFound) return {};
     if (!now) return std::unexpected(now.error());
-    const auto before = ReadBlockNumbers(files_, to_.LedgerFolder(channel), kImportedRequestsFile);
-    if (!before) return std::unexpected(before.error());
-    if (*now == *before) return {};
-    auto own = ReadBlockNumbers(files_, requests_folder_, channel);
-    if (!own) return std::unexpected(own.error());
-    std::erase_if(*own, [&](std::uint64_t block) { return before->contains(block) && !now->contains(block); });
+    GRAPEVINE_ASSIGN(const auto& before, ReadBlockNumbers(files_, to_.LedgerFolder(channel), kImportedRequestsFile));
+    if (*now == before) return {};
+    GRAPEVINE_ASSIGN(auto&& own, ReadBlockNumbers(files_, requests_folder_, channel));
+    std::erase_if(own, [&](std::uint64_t block) { return before.contains(block) && !now->contains(block); });
     for (const std::uint64_t block : *now) {
-      if (before->contains(block) || !own->insert(block).second) continue;
+      if (before.contains(block) || !own.insert(block).second) continue;
       control_.log.Info("channel {}: the Fabric peer's request for a snapshot of block {} is taken over", channel,
                         block);
     }
-    if (auto written = WriteBlockNumbers(files_, requests_folder_, channel, *own); !written) return written;
+    GRAPEVINE_TRY(WriteBlockNumbers(files_, requests_folder_, channel, own));
     return WriteBlockNumbers(files_, to_.LedgerFolder(channel), kImportedRequestsFile, *now);
   }
 
@@ -164,33 +153,28 @@ class Importer {
 Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
                                         const std::string& organization, const ImportControl& control) {
   if (organization.empty()) return Fail(ErrorCode::kInvalid, "peer.localMspId is not set: it says whose data this is");
-  auto data = DataFolder::Open(files, to);
-  if (!data) return std::unexpected(data.error());
-  const auto scratch = FolderDraft::Make(files, to + "/grapevine/import" + kDraftEnd);
-  if (!scratch) return std::unexpected(scratch.error());
-  const auto folder = FabricFolder::Open(files, from, (*scratch)->path());
-  if (!folder) return std::unexpected(folder.error());
-  const auto ledgers = (*folder)->Ledgers();
-  if (!ledgers) return std::unexpected(ledgers.error());
+  GRAPEVINE_ASSIGN(auto&& data, DataFolder::Open(files, to));
+  GRAPEVINE_ASSIGN(const auto& scratch, FolderDraft::Make(files, to + "/grapevine/import" + kDraftEnd));
+  GRAPEVINE_ASSIGN(const auto& folder, FabricFolder::Open(files, from, scratch->path()));
+  GRAPEVINE_ASSIGN(const auto& ledgers, folder->Ledgers());
   FabricImport done;
-  Importer importer(files, **folder, **data, control);
-  for (const FabricLedger& ledger : *ledgers) {
+  Importer importer(files, *folder, *data, control);
+  for (const FabricLedger& ledger : ledgers) {
     auto imported = importer.Import(ledger);
     if (!imported) return base::Wrap(imported.error(), "channel {}", ledger.channel);
     done.ledgers.push_back(std::move(*imported));
   }
   // The Fabric peer no longer has the channels of the remaining copies, or the node has joined them.
-  if (auto removed = DiscardOtherCopies(files, **data, {}); !removed) return std::unexpected(removed.error());
-  importer.WarnOfUnlistedBlocks(*ledgers);
+  GRAPEVINE_TRY(DiscardOtherCopies(files, *data, {}));
+  importer.WarnOfUnlistedBlocks(ledgers);
   std::map<std::string, std::string> left_out;
   for (const ImportedLedger& ledger : done.ledgers) {
     if (!ledger.left_out.empty() && !ledger.was_here && !ledger.is_leaving) left_out[ledger.channel] = ledger.left_out;
   }
-  if (auto recorded = LeftOutRecords(files, to).Record(left_out); !recorded) return std::unexpected(recorded.error());
-  auto packages =
-      (*folder)->CopyPackages(ChaincodeFolder(to, to == OwnPartOf(from) ? from : "", "lifecycle") + "/chaincodes");
-  if (!packages) return std::unexpected(packages.error());
-  done.packages = std::move(*packages);
+  GRAPEVINE_TRY(LeftOutRecords(files, to).Record(left_out));
+  GRAPEVINE_ASSIGN(
+      done.packages,
+      folder->CopyPackages(ChaincodeFolder(to, to == OwnPartOf(from) ? from : "", "lifecycle") + "/chaincodes"));
   return done;
 }
 

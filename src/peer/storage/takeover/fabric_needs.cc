@@ -63,20 +63,17 @@ base::Result<node::ChannelNeeds> ReadFabricNeeds(base::FileSystem& files, const 
                                                  const std::string& from, const std::string& channel,
                                                  bool with_chaincodes) {
   const std::string folder = ChainsFolder(from) + "/" + channel;
-  const auto numbers = ledger::ListBlockFiles(files, folder);
-  if (!numbers) return std::unexpected(numbers.error());
+  GRAPEVINE_ASSIGN(const auto& numbers, ledger::ListBlockFiles(files, folder));
   std::vector<std::string> paths;
-  for (const std::uint64_t number : *numbers) paths.push_back(ledger::BlockFilePath(folder, number));
-  const auto block = ReadNewestFabricConfig(files, paths);
-  if (!block) return std::unexpected(block.error());
-  if (block->empty()) {
-    const auto snapshot = FindFabricSnapshot(files, from, channel, configuration.snapshots_folder);
-    if (!snapshot) return std::unexpected(snapshot.error());
-    auto config = follower::ReadSnapshotConfig({.files = &files, .folder = snapshot->folder}, channel);
+  for (const std::uint64_t number : numbers) paths.push_back(ledger::BlockFilePath(folder, number));
+  GRAPEVINE_ASSIGN(const auto& block, ReadNewestFabricConfig(files, paths));
+  if (block.empty()) {
+    GRAPEVINE_ASSIGN(const auto& snapshot, FindFabricSnapshot(files, from, channel, configuration.snapshots_folder));
+    auto config = follower::ReadSnapshotConfig({.files = &files, .folder = snapshot.folder}, channel);
     if (!config && config.error().code != base::ErrorCode::kInvalid) return std::unexpected(config.error());
     return node::ChannelNeeds{.config = std::move(config)};
   }
-  auto config = msp::ChannelConfig::FromBlock(*block);
+  auto config = msp::ChannelConfig::FromBlock(block);
   if (!config || !with_chaincodes) return node::ChannelNeeds{.config = std::move(config)};
   state::MemoryState lifecycles;
   for (const std::string& path : paths) {

@@ -86,9 +86,8 @@ Result<FabricPrivateSet> ParseFabricSet(const std::string& channel, ByteView key
 
 // Only a store with that index has a record of its format.
 Result<bool> HasFabricKeyIndex(const base::KeyValueIndex& sets) {
-  const auto format = sets.Get(std::string("_") + '\0' + 'f');
-  if (!format) return std::unexpected(format.error());
-  return format->has_value();
+  GRAPEVINE_ASSIGN(const auto& format, sets.Get(std::string("_") + '\0' + 'f'));
+  return format.has_value();
 }
 
 std::string FabricKeyIndexPrefix(const std::string& channel, const CollectionName& collection) {
@@ -146,10 +145,9 @@ Result<void> ForEachFabricValue(const base::KeyValueIndex& state, const std::str
 }
 
 Result<std::uint64_t> ReadFabricStateHeight(const base::KeyValueIndex& state, const std::string& channel) {
-  const auto savepoint = state.Get(channel + '\0' + kFabricSavepointKind);
-  if (!savepoint) return std::unexpected(savepoint.error());
-  if (!*savepoint) return 0;
-  ByteView encoded = **savepoint;
+  GRAPEVINE_ASSIGN(const auto& savepoint, state.Get(channel + '\0' + kFabricSavepointKind));
+  if (!savepoint) return 0;
+  ByteView encoded = *savepoint;
   const auto version = TakeFabricVersion(encoded);
   if (!version) return UndecodableFabricRecord(kFabricStatePath);
   return version->block + 1;

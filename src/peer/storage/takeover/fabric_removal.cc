@@ -20,9 +20,8 @@ using privatedata::SetPlace;
 Result<bool> FabricRemoval::IsPurged(const SetPlace& place, ByteView key_hash) const {
   auto is_purged = own_.WasPurged(place, key_hash);
   if (!is_purged || *is_purged || place.block >= state_.first_block()) return is_purged;
-  const auto purge = stores_.sets.Get(FabricPurgeKey(channel_, CollectionOf(place), key_hash));
-  if (!purge) return std::unexpected(purge.error());
-  return *purge >= EncodeFabricVersion({place.block, place.transaction});
+  GRAPEVINE_ASSIGN(const auto& purge, stores_.sets.Get(FabricPurgeKey(channel_, CollectionOf(place), key_hash)));
+  return purge >= EncodeFabricVersion({place.block, place.transaction});
 }
 
 // Returns the key if it has this value now.
@@ -35,9 +34,8 @@ Result<std::optional<follower::HashedKey>> FabricRemoval::FindLive(const Collect
 
 // Returns the block with which the data of `block` expires, or 0 if it stays.
 Result<std::uint64_t> FabricRemoval::FindEnd(const CollectionName& collection, std::uint64_t block) {
-  const auto rights = rights_.Find(collection, block);
-  if (!rights) return std::unexpected(rights.error());
-  return rights->ExpiresWith(block);
+  GRAPEVINE_ASSIGN(const auto& rights, rights_.Find(collection, block));
+  return rights.ExpiresWith(block);
 }
 
 void FabricRemoval::NoteExpiry(const CollectionName& collection, std::uint64_t first_block, std::uint64_t end) {
@@ -46,21 +44,19 @@ void FabricRemoval::NoteExpiry(const CollectionName& collection, std::uint64_t f
 
 // The lifetime of a live value is that of its key, which a later policy may have renewed.
 Result<void> FabricRemoval::ExamineValue(ByteView key, ByteView record) {
-  const auto value = ParseFabricValue(channel_, key, record);
-  if (!value) return std::unexpected(value.error());
-  const CollectionName& collection = value->collection;
-  const std::string hash = crypto::Sha256(value->key).ToString();
+  GRAPEVINE_ASSIGN(const auto& value, ParseFabricValue(channel_, key, record));
+  const CollectionName& collection = value.collection;
+  const std::string hash = crypto::Sha256(value.key).ToString();
   const auto is_purged =
-      IsPurged({value->version.block, value->version.transaction, collection.first, collection.second}, hash);
-  auto end = is_purged ? FindEnd(collection, value->version.block) : std::unexpected(is_purged.error());
+      IsPurged({value.version.block, value.version.transaction, collection.first, collection.second}, hash);
+  auto end = is_purged ? FindEnd(collection, value.version.block) : std::unexpected(is_purged.error());
   if (!end) return std::unexpected(end.error());
-  const auto live = HasPassed(*end) ? FindLive(collection, hash, value->value) : std::nullopt;
-  if (!live) return std::unexpected(live.error());
-  if (*is_purged || (HasPassed(*end) && !*live)) {
+  GRAPEVINE_ASSIGN(const auto& live, HasPassed(*end) ? FindLive(collection, hash, value.value) : std::nullopt);
+  if (*is_purged || (HasPassed(*end) && !live)) {
     removed_values_.emplace(key);
     return {};
   }
-  if (*live) end = FindEnd(collection, (*live)->block);
+  if (live) end = FindEnd(collection, live->block);
   if (!end) return std::unexpected(end.error());
   NoteExpiry(collection, UINT64_MAX, *end);
   return {};
@@ -69,21 +65,20 @@ Result<void> FabricRemoval::ExamineValue(ByteView key, ByteView record) {
 Result<void> FabricRemoval::ExamineSet(ByteView key, ByteView record) {
   if (!key.starts_with(FabricSetsPrefix(channel_))) return {};
   const auto set = ParseFabricSet(channel_, key, record);
-  const auto end = set ? FindEnd(CollectionOf(set->place), set->place.block) : std::unexpected(set.error());
-  if (!end) return std::unexpected(end.error());
-  const bool has_expired = HasPassed(*end);
-  if (!has_expired) NoteExpiry(CollectionOf(set->place), set->place.block, *end);
+  GRAPEVINE_ASSIGN(const auto& end,
+                   set ? FindEnd(CollectionOf(set->place), set->place.block) : std::unexpected(set.error()));
+  const bool has_expired = HasPassed(end);
+  if (!has_expired) NoteExpiry(CollectionOf(set->place), set->place.block, end);
   Verdict verdict;
   for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(set->rwset)) {
     std::string hash = crypto::Sha256(write.key).ToString();
-    const auto goes = has_expired ? true : IsPurged(set->place, hash);
-    if (!goes) return std::unexpected(goes.error());
-    if (!*goes) continue;
+    GRAPEVINE_ASSIGN(const auto& goes, has_expired ? true : IsPurged(set->place, hash));
+    if (!goes) continue;
     verdict.removed.insert(std::move(hash));
     if (!write.value.empty()) ++verdict.removed_values;
   }
   if (verdict.removed.empty()) return {};
-  if (auto found = FindLiveValues(*set, verdict); !found) return found;
+  GRAPEVINE_TRY(FindLiveValues(*set, verdict));
   return Remove(*set, verdict, has_expired);
 }
 
@@ -92,16 +87,13 @@ Result<void> FabricRemoval::FindLiveValues(const FabricPrivateSet& set, Verdict&
   privatedata::ValueFinder held(own_, collection);
   for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(set.rwset)) {
     const std::string hash = crypto::Sha256(write.key).ToString();
-    const auto live = FindLive(collection, hash, write.value);
-    if (!live) return std::unexpected(live.error());
-    if (!*live) continue;
-    const auto is_purged = IsPurged(set.place, hash);
-    if (!is_purged) return std::unexpected(is_purged.error());
-    if (*is_purged) continue;  // A later transaction has written the same value.
-    const auto found = held.Find(**live, {(*live)->block, (*live)->transaction});
-    if (!found) return std::unexpected(found.error());
+    GRAPEVINE_ASSIGN(const auto& live, FindLive(collection, hash, write.value));
+    if (!live) continue;
+    GRAPEVINE_ASSIGN(const auto& is_purged, IsPurged(set.place, hash));
+    if (is_purged) continue;  // A later transaction has written the same value.
+    GRAPEVINE_ASSIGN(const auto& found, held.Find(*live, {live->block, live->transaction}));
     verdict.has_live_value = true;
-    verdict.has_only_copy = verdict.has_only_copy || !*found;
+    verdict.has_only_copy = verdict.has_only_copy || !found;
   }
   return {};
 }
@@ -110,9 +102,8 @@ Result<void> FabricRemoval::FindLiveValues(const FabricPrivateSet& set, Verdict&
 // only if that has happened, and otherwise becomes missing. Nothing here tells how far a CouchDB is.
 Result<void> FabricRemoval::Remove(const FabricPrivateSet& set, const Verdict& verdict, bool has_expired) {
   const bool knows_state = stores_.state != nullptr && !stores_.uses_couchdb;
-  const auto applied = knows_state ? ReadFabricStateHeight(*stores_.state, channel_) : 0;
-  if (!applied) return std::unexpected(applied.error());
-  const bool is_applied = set.place.block < *applied;
+  GRAPEVINE_ASSIGN(const auto& applied, knows_state ? ReadFabricStateHeight(*stores_.state, channel_) : 0);
+  const bool is_applied = set.place.block < applied;
   if (!is_applied && verdict.removed_values == 0) return {};
   const auto is_removed = [&](ByteView hash) { return has_expired || verdict.removed.contains(hash); };
   const std::string rest = privatedata::WithoutKeys(set.rwset, is_removed);
@@ -126,7 +117,7 @@ Result<void> FabricRemoval::Remove(const FabricPrivateSet& set, const Verdict& v
   changes_.values += verdict.removed_values;
   for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(set.rwset)) {
     if (stays && !is_removed(crypto::Sha256(write.key).view())) continue;
-    if (auto removed = RemoveWrite(set.place, write.key, has_expired); !removed) return removed;
+    GRAPEVINE_TRY(RemoveWrite(set.place, write.key, has_expired));
   }
   // The value of an expired set lives on in a CouchDB, as it does after the Fabric peer's own expiry.
   const bool is_needed = has_expired ? verdict.has_live_value && !stores_.uses_couchdb : privatedata::HasKeys(rest);
@@ -145,17 +136,15 @@ Result<void> FabricRemoval::RemoveWrite(const SetPlace& place, ByteView key, boo
   // The files can have a former value of the key even if the world state has none.
   const std::string& path =
       *changes_.state_keys.insert(FabricValuesPrefix(channel_, CollectionOf(place)).append(key)).first;
-  const auto record = stores_.state->Get(path);
-  if (!record) return std::unexpected(record.error());
-  return *record ? ExamineValue(path, **record) : Result<void>();
+  GRAPEVINE_ASSIGN(const auto& record, stores_.state->Get(path));
+  return record ? ExamineValue(path, *record) : Result<void>();
 }
 
 Result<void> FabricRemoval::MarkAsMissing(const SetPlace& place) {
   const auto [entry, is_new] = missing_.try_emplace(FabricMissingKey(channel_, place));
   if (is_new) {
-    const auto stored = stores_.sets.Get(entry->first);
-    if (!stored) return std::unexpected(stored.error());
-    entry->second = stored->value_or("");
+    GRAPEVINE_ASSIGN(const auto& stored, stores_.sets.Get(entry->first));
+    entry->second = stored.value_or("");
   }
   AddMissingTransaction(place.transaction, entry->second);
   changes_.withdrawn.push_back(place);

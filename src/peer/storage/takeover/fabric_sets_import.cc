@@ -37,10 +37,9 @@ class SetImporter {
         imported_(store, ledger.channel) {}
 
   Result<std::uint64_t> Run(const ForEachUncommitted& for_each) {
-    const auto first = FirstWantedBlock();
-    if (!first) return std::unexpected(first.error());
-    auto done = ImportFrom(*first);
-    if (done) done = ImportMissingBelow(*first);
+    GRAPEVINE_ASSIGN(const auto& first, FirstWantedBlock());
+    auto done = ImportFrom(first);
+    if (done) done = ImportMissingBelow(first);
     if (done) done = ImportUncommitted(for_each);
     if (done) done = CompareValues();
     if (!done) return std::unexpected(done.error());
@@ -49,11 +48,10 @@ class SetImporter {
 
  private:
   Result<std::uint64_t> FirstWantedBlock() {
-    if (auto loaded = committed_.Load(); !loaded) return std::unexpected(loaded.error());
+    GRAPEVINE_TRY(committed_.Load());
     const auto progress = committed_.progress().value_or(privatedata::GatherProgress());
-    auto position = imported_.Position();
-    if (!position) return position;
-    return std::max(*position, progress.older < progress.older_end ? progress.older : progress.next);
+    GRAPEVINE_ASSIGN(auto&& position, imported_.Position());
+    return std::max(position, progress.older < progress.older_end ? progress.older : progress.next);
   }
 
   Result<void> ImportFrom(std::uint64_t first) {
@@ -67,7 +65,7 @@ class SetImporter {
       if (set.place.block != block) {
         auto goes_on = step.Reach(set.place.block, std::max(ledger_.private_height, set.place.block + 1) - 1);
         if (!goes_on || IsFull(batch_.changes.size())) {
-          if (auto written = write(); !written) return written;
+          GRAPEVINE_TRY(write());
         }
         if (!goes_on) return goes_on;
         block = set.place.block;
@@ -83,20 +81,18 @@ class SetImporter {
   Result<void> ImportMissingBelow(std::uint64_t end) {
     ImportStep step(control_, ledger_.channel, "searching the Fabric peer's store for missing private data of block");
     for (std::optional<privatedata::SetPlace> last;;) {
-      const auto missing = committed_.ListMissing(last, kImportGroupSets);
-      if (!missing) return std::unexpected(missing.error());
-      if (missing->empty()) return {};
-      if (auto goes_on = step.Reach(missing->front().first.block); !goes_on) return goes_on;
-      for (const auto& [place, record] : *missing) {
+      GRAPEVINE_ASSIGN(const auto& missing, committed_.ListMissing(last, kImportGroupSets));
+      if (missing.empty()) return {};
+      GRAPEVINE_TRY(step.Reach(missing.front().first.block));
+      for (const auto& [place, record] : missing) {
         if (place.block >= end) continue;
-        const auto rwset = from_.FindPrivateSet(ledger_.channel, place);
-        if (!rwset) return std::unexpected(rwset.error());
-        if (*rwset) Add(place, **rwset);
+        GRAPEVINE_ASSIGN(const auto& rwset, from_.FindPrivateSet(ledger_.channel, place));
+        if (rwset) Add(place, *rwset);
         if (!IsFull(batch_.changes.size())) continue;
-        if (auto written = Write(); !written) return written;
+        GRAPEVINE_TRY(Write());
       }
-      if (auto written = Write(); !written) return written;
-      last = missing->back().first;
+      GRAPEVINE_TRY(Write());
+      last = missing.back().first;
     }
   }
 
@@ -117,7 +113,7 @@ class SetImporter {
       return {};
     };
     const auto add = [&](privatedata::PushedSet set) -> Result<void> {
-      if (auto goes_on = step.Reach(++number); !goes_on) return goes_on;
+      GRAPEVINE_TRY(step.Reach(++number));
       set.height = std::max(ledger_.height, ledger_.private_height);
       bytes_ += set.size();
       group.push_back(std::move(set));
@@ -130,17 +126,16 @@ class SetImporter {
   // Each value of the Fabric peer's world state is compared once, and again after damage to the node's store.
   Result<void> CompareValues() {
     const auto damage = committed_.DamageMark();
-    const auto compared = damage ? imported_.ComparedHeight(*damage) : std::unexpected(damage.error());
-    if (!compared) return std::unexpected(compared.error());
-    if (*compared >= ledger_.height) return {};
-    const auto values = ImportRenewedValues(from_, ledger_, *compared, store_, control_);
-    if (!values) return std::unexpected(values.error());
-    if (*values > 0) {
+    GRAPEVINE_ASSIGN(const auto& compared,
+                     damage ? imported_.ComparedHeight(*damage) : std::unexpected(damage.error()));
+    if (compared >= ledger_.height) return {};
+    GRAPEVINE_ASSIGN(const auto& values, ImportRenewedValues(from_, ledger_, compared, store_, control_));
+    if (values > 0) {
       control_.log.Info("channel {}: {} private values that have outlived their sets are taken over", ledger_.channel,
-                        *values);
+                        values);
     }
     // A channel without private data needs no store.
-    if (*values + count_ == 0 && committed_.uses().empty()) return {};
+    if (values + count_ == 0 && committed_.uses().empty()) return {};
     imported_.SetComparedHeight(ledger_.height, *damage, batch_);
     return Write();
   }

@@ -62,12 +62,11 @@ Result<std::vector<TransientEntry>> ListTransientEntries(const base::KeyValueInd
 Result<std::vector<privatedata::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
                                                                const std::string& channel,
                                                                const TransientEntry& entry) {
-  const auto value = store.Get(TransientPrefix(channel, kTransientContent) + entry.Encode());
-  if (!value) return std::unexpected(value.error());
+  GRAPEVINE_ASSIGN(const auto& value, store.Get(TransientPrefix(channel, kTransientContent) + entry.Encode()));
   std::vector<privatedata::PushedSet> sets;
   // Early releases of Fabric wrote no zero byte. A transaction of that time will never be committed.
-  if (!*value || !(*value)->starts_with('\0')) return sets;
-  const auto content = wire::Decode<transientstore::TxPvtReadWriteSetWithConfigInfo>(ByteView(**value).substr(1));
+  if (!value || !value->starts_with('\0')) return sets;
+  const auto content = wire::Decode<transientstore::TxPvtReadWriteSetWithConfigInfo>(ByteView(*value).substr(1));
   if (!content) return sets;
   for (const auto& chaincode : content->pvt_rwset().ns_pvt_rwset()) {
     const auto configs = content->collection_configs().find(chaincode.namespace_());
@@ -85,14 +84,12 @@ Result<std::vector<privatedata::PushedSet>> ReadTransientEntry(const base::KeyVa
 
 Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const std::string& channel,
                                  const VisitPushedSet& visit) {
-  const auto entries = ListTransientEntries(store, channel, kOwnTransientEntry);
-  if (!entries) return std::unexpected(entries.error());
-  for (const TransientEntry& entry : *entries) {
-    const auto sets = ReadTransientEntry(store, channel, entry);
-    if (!sets) return std::unexpected(sets.error());
-    for (const privatedata::PushedSet& set : *sets) {
+  GRAPEVINE_ASSIGN(const auto& entries, ListTransientEntries(store, channel, kOwnTransientEntry));
+  for (const TransientEntry& entry : entries) {
+    GRAPEVINE_ASSIGN(const auto& sets, ReadTransientEntry(store, channel, entry));
+    for (const privatedata::PushedSet& set : sets) {
       if (set.collection_configs.empty()) continue;
-      if (auto visited = visit(set); !visited) return visited;
+      GRAPEVINE_TRY(visit(set));
     }
   }
   return {};

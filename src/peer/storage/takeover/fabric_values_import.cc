@@ -65,11 +65,10 @@ class RenewedValueImporter {
   // The keys of one set often follow each other, so the hashes of the last set are kept.
   Result<bool> IsInFabricSet(const SetPlace& place, const std::string& hashes) {
     if (place != recent_place_) {
-      const auto rwset = from_.FindPrivateSet(channel_, place);
-      if (!rwset) return std::unexpected(rwset.error());
+      GRAPEVINE_ASSIGN(const auto& rwset, from_.FindPrivateSet(channel_, place));
       recent_place_ = place;
       recent_hashes_.clear();
-      for (const auto& write : privatedata::WrittenValuesOf(*rwset ? ByteView(**rwset) : ByteView())) {
+      for (const auto& write : privatedata::WrittenValuesOf(rwset ? ByteView(*rwset) : ByteView())) {
         recent_hashes_.insert(privatedata::HashKeyAndValue(write.key, write.value));
       }
     }
@@ -83,15 +82,13 @@ class RenewedValueImporter {
     if (is_settled && !*is_settled) is_settled = committed_.WasPurged(place, key.key_hash);
     if (!is_settled) return std::unexpected(is_settled.error());
     if (*is_settled) return {};
-    const auto held = privatedata::ValueFinder(committed_, value.collection).Find(key, value.version);
-    if (!held) return std::unexpected(held.error());
-    if (*held) return {};
-    const auto origin = FindInKeyIndex(value, key);
-    if (!origin) return std::unexpected(origin.error());
-    const auto is_imported = *origin ? imported_.Has(PlaceAtVersion(value.collection, **origin)) : false;
-    if (!is_imported) return std::unexpected(is_imported.error());
-    if (*is_imported) return {};
-    lacking_[{value.collection, key.key_hash}] = {std::string(value.key), key.value_hash, value.version, *origin};
+    GRAPEVINE_ASSIGN(const auto& held, privatedata::ValueFinder(committed_, value.collection).Find(key, value.version));
+    if (held) return {};
+    GRAPEVINE_ASSIGN(const auto& origin, FindInKeyIndex(value, key));
+    GRAPEVINE_ASSIGN(const auto& is_imported,
+                     origin ? imported_.Has(PlaceAtVersion(value.collection, *origin)) : false);
+    if (is_imported) return {};
+    lacking_[{value.collection, key.key_hash}] = {std::string(value.key), key.value_hash, value.version, origin};
     return {};
   }
 
@@ -109,10 +106,9 @@ class RenewedValueImporter {
     });
     if (!scanned) return std::unexpected(scanned.error());
     for (; !versions.empty(); versions.pop_back()) {
-      const auto is_there =
-          IsInFabricSet(PlaceAtVersion(value.collection, versions.back()), key.key_hash + key.value_hash);
-      if (!is_there) return std::unexpected(is_there.error());
-      if (*is_there) return versions.back();
+      GRAPEVINE_ASSIGN(const auto& is_there,
+                       IsInFabricSet(PlaceAtVersion(value.collection, versions.back()), key.key_hash + key.value_hash));
+      if (is_there) return versions.back();
     }
     return std::nullopt;
   }
@@ -124,13 +120,12 @@ class RenewedValueImporter {
     };
     if (has_all()) return {};
     const std::string folder = from_.BlocksOf(channel_);
-    auto numbers = ledger::ListBlockFiles(from_.files(), folder);
-    if (!numbers) return std::unexpected(numbers.error());
+    GRAPEVINE_ASSIGN(auto&& numbers, ledger::ListBlockFiles(from_.files(), folder));
     ImportStep step(control_, channel_, "searching for the origin of private values in block file");
-    for (; !numbers->empty() && !has_all(); numbers->pop_back()) {
-      auto done = step.Reach(numbers->back());
+    for (; !numbers.empty() && !has_all(); numbers.pop_back()) {
+      auto done = step.Reach(numbers.back());
       if (!done) return done;
-      done = VisitFabricBlocks(from_.files(), ledger::BlockFilePath(folder, numbers->back()), [&](const auto& block) {
+      done = VisitFabricBlocks(from_.files(), ledger::BlockFilePath(folder, numbers.back()), [&](const auto& block) {
         NoteOrigins(block);
         return true;
       });
@@ -168,13 +163,12 @@ class RenewedValueImporter {
     std::size_t bytes = 0;
     for (auto& [place, names] : keys) {
       std::ranges::sort(names);
-      const auto rwset = MakeSet(place, names);
-      if (!rwset) return std::unexpected(rwset.error());
-      imported_.Add(place, *rwset, batch);
-      bytes += rwset->size();
+      GRAPEVINE_ASSIGN(const auto& rwset, MakeSet(place, names));
+      imported_.Add(place, rwset, batch);
+      bytes += rwset.size();
       if (bytes < kRenewedGroupBytes) continue;
       bytes = 0;
-      if (auto written = store_.Write(std::exchange(batch, {}), true); !written) return written;
+      GRAPEVINE_TRY(store_.Write(std::exchange(batch, {}), true));
     }
     return batch.changes.empty() ? Result<void>() : store_.Write(batch, true);
   }
@@ -185,15 +179,12 @@ class RenewedValueImporter {
     wire::FieldWriter rwset;
     for (const ByteView key : keys) {
       const std::string path = prefix + std::string(key);
-      const auto record = state_.Get(path);
-      if (!record) return std::unexpected(record.error());
-      const auto value = ParseFabricValue(channel_, path, *record ? ByteView(**record) : ByteView());
-      if (!value) return std::unexpected(value.error());
-      rwset.Element(privatedata::kWritesField, wire::FieldWriter().Bytes(1, key).Bytes(3, value->value).Take());
+      GRAPEVINE_ASSIGN(const auto& record, state_.Get(path));
+      GRAPEVINE_ASSIGN(const auto& value, ParseFabricValue(channel_, path, record ? ByteView(*record) : ByteView()));
+      rwset.Element(privatedata::kWritesField, wire::FieldWriter().Bytes(1, key).Bytes(3, value.value).Take());
     }
-    auto waiting = imported_.Read(place.block);
-    if (!waiting) return std::unexpected(waiting.error());
-    return privatedata::MergeSets((*waiting)[place], rwset.Take());
+    GRAPEVINE_ASSIGN(auto&& waiting, imported_.Read(place.block));
+    return privatedata::MergeSets(waiting[place], rwset.Take());
   }
 
   const FabricFolder& from_;
@@ -217,26 +208,22 @@ Result<std::map<std::string, follower::HashedKey>> FindKeysWithoutSet(const priv
   std::map<std::string, follower::HashedKey> lacking;
   privatedata::ValueFinder values(sets, collection);
   for (std::string after;;) {
-    const auto keys = state.KeysOf(collection.first, collection.second, after, kComparedKeysAtOnce);
-    if (!keys) return std::unexpected(keys.error());
-    if (keys->empty()) return lacking;
-    after = keys->back().key_hash;
-    for (const follower::HashedKey& key : *keys) {
-      const auto held = values.Find(key, {key.block, key.transaction});
-      if (!held) return std::unexpected(held.error());
-      if (*held) continue;
-      const auto missing = sets.FindMissing(PlaceAtVersion(collection, {key.block, key.transaction}));
-      if (!missing) return std::unexpected(missing.error());
-      if (!*missing) lacking.emplace(key.key_hash, key);
+    GRAPEVINE_ASSIGN(const auto& keys, state.KeysOf(collection.first, collection.second, after, kComparedKeysAtOnce));
+    if (keys.empty()) return lacking;
+    after = keys.back().key_hash;
+    for (const follower::HashedKey& key : keys) {
+      GRAPEVINE_ASSIGN(const auto& held, values.Find(key, {key.block, key.transaction}));
+      if (held) continue;
+      GRAPEVINE_ASSIGN(const auto& missing, sets.FindMissing(PlaceAtVersion(collection, {key.block, key.transaction})));
+      if (!missing) lacking.emplace(key.key_hash, key);
     }
   }
 }
 
 // Only a key with a limited lifetime and a policy can outlive its set.
 Result<bool> MayOutliveSets(const follower::JudgedState& state, const CollectionName& collection) {
-  const auto terms = privatedata::FindCollection(state, collection, state.height());
-  if (!terms) return std::unexpected(terms.error());
-  if (!*terms || (*terms)->block_to_live == 0) return false;
+  GRAPEVINE_ASSIGN(const auto& terms, privatedata::FindCollection(state, collection, state.height()));
+  if (!terms || terms->block_to_live == 0) return false;
   return state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
 }
 
@@ -261,22 +248,19 @@ Result<std::map<CollectionName, std::uint64_t>> CountValuesLeftBehind(const Fabr
   std::map<CollectionName, std::uint64_t> counts;
   std::map<CollectionName, std::map<std::string, follower::HashedKey>> lacking;
   for (const CollectionName& collection : collections) {
-    const auto may_outlive = MayOutliveSets(state, collection);
-    if (!may_outlive) return std::unexpected(may_outlive.error());
-    if (!*may_outlive) continue;
-    auto keys = FindKeysWithoutSet(sets, state, collection);
-    if (!keys) return std::unexpected(keys.error());
-    if (keys->empty()) continue;
-    counts[collection] = keys->size();
-    lacking[collection] = std::move(*keys);
+    GRAPEVINE_ASSIGN(const auto& may_outlive, MayOutliveSets(state, collection));
+    if (!may_outlive) continue;
+    GRAPEVINE_ASSIGN(auto&& keys, FindKeysWithoutSet(sets, state, collection));
+    if (keys.empty()) continue;
+    counts[collection] = keys.size();
+    lacking[collection] = std::move(keys);
   }
   if (counts.empty() || UsesCouchDb(from.folder())) return counts;
   counts.clear();
-  const auto theirs = from.OpenState();
-  if (!theirs) return std::unexpected(theirs.error());
-  if (*theirs == nullptr) return counts;
+  GRAPEVINE_ASSIGN(const auto& theirs, from.OpenState());
+  if (theirs == nullptr) return counts;
   // A value with a later version than the node's state comes with the next import.
-  const auto read = ForEachFabricValue(**theirs, channel, [&](const FabricPrivateValue& value) -> Result<void> {
+  const auto read = ForEachFabricValue(*theirs, channel, [&](const FabricPrivateValue& value) -> Result<void> {
     const auto keys = lacking.find(value.collection);
     if (keys == lacking.end() || value.version.block >= state.height()) return {};
     const auto key = keys->second.find(crypto::Sha256(value.key).ToString());

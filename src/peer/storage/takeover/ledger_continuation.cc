@@ -51,9 +51,8 @@ class BlockAppender {
 
  private:
   Result<ledger::RecordReader> Open(std::uint64_t number) const {
-    auto file = files_.OpenForRead(ledger::BlockFilePath(source_, number));
-    if (!file) return std::unexpected(file.error());
-    return ledger::RecordReader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes);
+    GRAPEVINE_ASSIGN(auto&& file, files_.OpenForRead(ledger::BlockFilePath(source_, number)));
+    return ledger::RecordReader(std::move(file), 0, ledger::BlockFilesLimits().max_record_bytes);
   }
 
   bool BeginsBeforeNext(std::uint64_t file) const {
@@ -73,11 +72,11 @@ class BlockAppender {
       if (header.number != next_) continue;
       if (header.previous_hash != hash_) ++mismatches_;
       if (!ledger::CheckLink(read->block, next_, hash_)) return {};
-      if (auto goes_on = step_.Reach(next_++); !goes_on) return goes_on;
+      GRAPEVINE_TRY(step_.Reach(next_++));
       hash_ = header.Hash().ToString();
       bytes_ += group_.emplace_back(ledger::SerializeBlock(read->block)).size();
       if (bytes_ < kContinuedGroupBytes) continue;
-      if (auto written = Write(); !written) return written;
+      GRAPEVINE_TRY(Write());
     }
     return {};
   }
@@ -150,13 +149,12 @@ Result<bool> ReachFabricHeight(base::FileSystem& files, const std::string& from,
   if (!opened) return false;
   ledger::BlockStore& store = *opened->store;
   const std::uint64_t before = store.height();
-  const auto is_same_chain = AppendFabricBlocks(files, from, store, control);
-  if (!is_same_chain) return std::unexpected(is_same_chain.error());
+  GRAPEVINE_ASSIGN(const auto& is_same_chain, AppendFabricBlocks(files, from, store, control));
   if (store.height() > before) {
     control.log.Info("channel {}: {} newer blocks are taken over from the Fabric peer", channel,
                      store.height() - before);
   }
-  if (!*is_same_chain || store.height() >= shown) return true;
+  if (!is_same_chain || store.height() >= shown) return true;
   control.log.Warn("channel {}: the Fabric peer had {} blocks, but its files lack block {}, which must be fetched",
                    channel, shown, store.height());
   return require_shown();
@@ -172,13 +170,12 @@ Result<void> ContinueLedger(base::FileSystem& files, const std::string& from, co
   // The Fabric peer may have shown the blocks that waited here.
   const auto removed = files.Remove(folder + "/" + follower::kShownLimitNote);
   if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
-  const auto is_settled = ReachFabricHeight(files, from, theirs, to, control);
-  if (!is_settled) return std::unexpected(is_settled.error());
+  GRAPEVINE_ASSIGN(const auto& is_settled, ReachFabricHeight(files, from, theirs, to, control));
   if (TakesFabricBlocks(to, theirs.channel)) {
-    auto noted = ledger::WriteFileOnce(files, folder, follower::kContinuedBlocksNote, std::to_string(*heights.begin()));
-    if (!noted) return noted;
+    GRAPEVINE_TRY(
+        ledger::WriteFileOnce(files, folder, follower::kContinuedBlocksNote, std::to_string(*heights.begin())));
   }
-  return *is_settled ? WriteBlockNumbers(files, folder, kFabricHeightsFile, heights) : Result<void>();
+  return is_settled ? WriteBlockNumbers(files, folder, kFabricHeightsFile, heights) : Result<void>();
 }
 
 }  // namespace grapevine::runtime

@@ -49,11 +49,10 @@ class LinkCopier {
     const CopyMethod method = HasSpaceFor(linked) ? CopyMethod::kAny : CopyMethod::kReflinkOnly;
     ImportStep step(control_, channel_, "replacing links to a Fabric peer's block files by copies, file");
     for (std::size_t i = 0; i < linked.size(); ++i) {
-      if (auto goes_on = step.Reach(i + 1, linked.size()); !goes_on) return goes_on;
+      GRAPEVINE_TRY(step.Reach(i + 1, linked.size()));
       const std::string path = ledger::BlockFilePath(folder_, linked[i]);
-      const auto is_whole = CheckFile(linked[i]);
-      if (!is_whole) return std::unexpected(is_whole.error());
-      if (!*is_whole) continue;
+      GRAPEVINE_ASSIGN(const auto& is_whole, CheckFile(linked[i]));
+      if (!is_whole) continue;
       // The node appends to its last file, which would change the Fabric peer's.
       const bool is_last = !ledger::OpenBlockFile(files_, ledger::BlockFilePath(folder_, linked[i] + 1));
       auto copied = CopyFile(files_, path, path, is_last ? CopyMethod::kAny : method);
@@ -79,9 +78,8 @@ class LinkCopier {
   }
 
   Result<ledger::RecordReader> Open(std::uint64_t file) const {
-    auto opened = ledger::OpenBlockFile(files_, ledger::BlockFilePath(folder_, file));
-    if (!opened) return std::unexpected(opened.error());
-    return ledger::RecordReader(std::move(*opened), 0, ledger::BlockFilesLimits().max_record_bytes);
+    GRAPEVINE_ASSIGN(auto&& opened, ledger::OpenBlockFile(files_, ledger::BlockFilePath(folder_, file)));
+    return ledger::RecordReader(std::move(opened), 0, ledger::BlockFilesLimits().max_record_bytes);
   }
 
   std::optional<std::uint64_t> FirstBlockIn(std::uint64_t file) const {
@@ -95,19 +93,16 @@ class LinkCopier {
   // Returns whether the file reaches up to the next one. A file that the Fabric peer has truncated and filled again has
   // its blocks at other offsets, because the signatures of orderers differ in length: the index is then dropped.
   Result<bool> CheckFile(std::uint64_t file) {
-    auto reader = Open(file);
-    if (!reader) return std::unexpected(reader.error());
+    GRAPEVINE_ASSIGN(auto&& reader, Open(file));
     const ledger::BlockIndex index = data_.block_index(channel_);
     std::uint64_t end = 0;
     bool has_moved = false;
     while (true) {
-      const auto record = reader->Next();
-      if (!record) return std::unexpected(record.error());
-      if (record->state != ledger::ReadState::kRecord) break;
-      end = record->block.header.number + 1;
-      const auto place = index.FindBlock(record->block.header.number);
-      if (!place) return std::unexpected(place.error());
-      has_moved = has_moved || (*place && **place != ledger::RecordLocation{file, record->offset});
+      GRAPEVINE_ASSIGN(const auto& record, reader.Next());
+      if (record.state != ledger::ReadState::kRecord) break;
+      end = record.block.header.number + 1;
+      GRAPEVINE_ASSIGN(const auto& place, index.FindBlock(record.block.header.number));
+      has_moved = has_moved || (place && *place != ledger::RecordLocation{file, record.offset});
     }
     if (const auto next = FirstBlockIn(file + 1); next && *next != end) {
       control_.log.Error(
@@ -140,9 +135,7 @@ Result<void> CopyLinkedBlocks(base::FileSystem& files, const std::string& data_f
     const std::vector<std::uint64_t> linked = FindLinkedFiles(files, chains + "/" + channel);
     if (linked.empty()) continue;
     if (data == nullptr) {
-      auto opened = DataFolder::Open(files, data_folder);
-      if (!opened) return std::unexpected(opened.error());
-      data = std::move(*opened);
+      GRAPEVINE_ASSIGN(data, DataFolder::Open(files, data_folder));
     }
     auto copied = LinkCopier(files, *data, channel, control).Copy(linked);
     if (copied) continue;

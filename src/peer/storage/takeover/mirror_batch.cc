@@ -32,9 +32,8 @@ std::string LastOpeningOf(const std::string& folder) {
 
 Result<bool> HasOnlyMirrorEntries(const base::KeyValueIndex& store, const std::string& channel,
                                   const std::string& opening) {
-  const auto record = store.Get(MirrorKey(channel, MirrorRecord::kOnlyOwn));
-  if (!record) return std::unexpected(record.error());
-  return !opening.empty() && *record == opening;
+  GRAPEVINE_ASSIGN(const auto& record, store.Get(MirrorKey(channel, MirrorRecord::kOnlyOwn)));
+  return !opening.empty() && record == opening;
 }
 
 std::string TrimmedKey(const SetPlace& place) {
@@ -44,14 +43,12 @@ std::string TrimmedKey(const SetPlace& place) {
 
 Result<void> MirrorBatch::LoadBlock(std::uint64_t number) {
   if (block_ == number) return {};
-  auto bytes = read_block_(number);
-  if (!bytes) return std::unexpected(bytes.error());
-  const auto block = validation::ParsedBlock::Parse(std::move(*bytes));
-  if (!block) return std::unexpected(block.error());
+  GRAPEVINE_ASSIGN(auto&& bytes, read_block_(number));
+  GRAPEVINE_ASSIGN(const auto& block, validation::ParsedBlock::Parse(std::move(bytes)));
   block_ = number;
   block_sets_.clear();
-  for (std::size_t i = 0; i < block->transactions.size(); ++i) {
-    const validation::Transaction& transaction = block->transactions[i];
+  for (std::size_t i = 0; i < block.transactions.size(); ++i) {
+    const validation::Transaction& transaction = block.transactions[i];
     for (const privatedata::CommittedSet& set : privatedata::FindCommittedSets(transaction)) {
       block_sets_.try_emplace({number, i, std::string(set.chaincode), std::string(set.collection)},
                               BlockSet{.tx_id = std::string(transaction.id), .hash = std::string(set.hash)});
@@ -64,13 +61,12 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
   const std::string rest = privatedata::PlaceKey(place);
   const bool has_keys = privatedata::HasKeys(rwset);
   if (has_keys) {
-    if (auto loaded = LoadBlock(place.block); !loaded) return std::unexpected(loaded.error());
+    GRAPEVINE_TRY(LoadBlock(place.block));
     const auto found = block_sets_.find(place);
     if (found == block_sets_.end()) return true;  // The set is of another chain, and the peer is about to hide it.
     if (crypto::Sha256(rwset).view() == found->second.hash) {
-      const auto earlier = Find(MirrorRecord::kCommitted, rest);
-      if (!earlier) return std::unexpected(earlier.error());
-      if (*earlier && (*earlier)->tx_id != found->second.tx_id) Remove(**earlier);  // It is of another chain.
+      GRAPEVINE_ASSIGN(const auto& earlier, Find(MirrorRecord::kCommitted, rest));
+      if (earlier && earlier->tx_id != found->second.tx_id) Remove(*earlier);  // It is of another chain.
       committed_ids_.insert(found->second.tx_id);
       Add(MirrorRecord::kCommitted, rest,
           {.name = {found->second.tx_id, place.chaincode, place.collection},
@@ -85,15 +81,14 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
 }
 
 Result<bool> MirrorBatch::KeepCommitted(const SetPlace& place, ByteView rwset) {
-  const auto copy = Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
-  if (!copy) return std::unexpected(copy.error());
-  if (*copy == rwset) return true;
+  GRAPEVINE_ASSIGN(const auto& copy, Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+  if (copy == rwset) return true;
   return LeaveOut(place, privatedata::HasKeys(rwset));
 }
 
 // Returns whether the Fabric peer can do without the set.
 Result<bool> MirrorBatch::LeaveOut(const SetPlace& place, bool has_keys) {
-  if (auto removed = EraseCommitted(place); !removed) return std::unexpected(removed.error());
+  GRAPEVINE_TRY(EraseCommitted(place));
   if (has_keys) {
     PutRecord(MirrorRecord::kTrimmed, TrimmedKey(place), "");
     needs_sync_ = true;
@@ -123,39 +118,34 @@ void MirrorBatch::Add(MirrorRecord kind, ByteView rest, const privatedata::Pushe
 }
 
 Result<std::optional<TransientEntry>> MirrorBatch::Find(MirrorRecord kind, ByteView rest) const {
-  const auto record = store_.Get(MirrorKey(channel_, kind, rest));
-  if (!record) return std::unexpected(record.error());
-  return *record ? TransientEntry::Decode(**record) : std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& record, store_.Get(MirrorKey(channel_, kind, rest)));
+  return record ? TransientEntry::Decode(*record) : std::nullopt;
 }
 
 Result<std::optional<std::string>> MirrorBatch::Read(MirrorRecord kind, ByteView rest) const {
-  const auto entry = Find(kind, rest);
-  if (!entry) return std::unexpected(entry.error());
-  if (!*entry) return std::nullopt;
-  const auto sets = ReadTransientEntry(store_, channel_, **entry);
-  if (!sets) return std::unexpected(sets.error());
-  if (sets->empty()) return std::nullopt;
-  return sets->front().rwset.ToString();
+  GRAPEVINE_ASSIGN(const auto& entry, Find(kind, rest));
+  if (!entry) return std::nullopt;
+  GRAPEVINE_ASSIGN(const auto& sets, ReadTransientEntry(store_, channel_, *entry));
+  if (sets.empty()) return std::nullopt;
+  return sets.front().rwset.ToString();
 }
 
 Result<void> MirrorBatch::EraseCommitted(const SetPlace& place) {
   const std::string rest = privatedata::PlaceKey(place);
   if (std::exchange(last_erased_, rest) == rest) return {};
-  const auto entry = Find(MirrorRecord::kCommitted, rest);
-  if (!entry) return std::unexpected(entry.error());
-  if (!*entry) return {};
-  DeleteTransientEntry(changes_, channel_, **entry);
+  GRAPEVINE_ASSIGN(const auto& entry, Find(MirrorRecord::kCommitted, rest));
+  if (!entry) return {};
+  DeleteTransientEntry(changes_, channel_, *entry);
   DeleteRecord(MirrorRecord::kCommitted, rest);
-  PutRecord(MirrorRecord::kErase, (*entry)->tx_id.substr(0, erased_id_digits_), "");
+  PutRecord(MirrorRecord::kErase, entry->tx_id.substr(0, erased_id_digits_), "");
   needs_sync_ = true;
   return {};
 }
 
 Result<void> MirrorBatch::Remove(MirrorRecord kind, ByteView rest) {
-  const auto entry = Find(kind, rest);
-  if (!entry) return std::unexpected(entry.error());
-  if (!*entry) return {};
-  Remove(**entry);
+  GRAPEVINE_ASSIGN(const auto& entry, Find(kind, rest));
+  if (!entry) return {};
+  Remove(*entry);
   DeleteRecord(kind, rest);
   return {};
 }

@@ -54,11 +54,9 @@ struct RunningFabricPeer {
 };
 
 Result<RunningFabricPeer> ReadRunningPeer(base::FileSystem& files, const PreparationOptions& options) {
-  auto scratch = FolderDraft::Make(files, options.to + "/grapevine/import" + kDraftEnd);
-  if (!scratch) return std::unexpected(scratch.error());
-  auto folder = FabricFolder::OpenRunning(files, options.from, (*scratch)->path());
-  if (!folder) return std::unexpected(folder.error());
-  return RunningFabricPeer{std::move(*scratch), std::move(*folder)};
+  GRAPEVINE_ASSIGN(auto&& scratch, FolderDraft::Make(files, options.to + "/grapevine/import" + kDraftEnd));
+  GRAPEVINE_ASSIGN(auto&& folder, FabricFolder::OpenRunning(files, options.from, scratch->path()));
+  return RunningFabricPeer{std::move(scratch), std::move(folder)};
 }
 
 // Removed private data stays on the disk until its part of the store is compacted.
@@ -94,29 +92,26 @@ class ChannelPreparer {
         control_(control) {}
 
   Result<void> Run(std::uint64_t copied_height) {
-    if (auto indexed = IndexBlocks(copied_height); !indexed) return indexed;
+    GRAPEVINE_TRY(IndexBlocks(copied_height));
     return Build();
   }
 
   // Prepares a channel that has a ledger here already.
   Result<CopiedChannel> Continue() {
-    auto opened = data_.OpenLedger(channel_, {}, control_.stop_asked);
-    if (!opened) return std::unexpected(opened.error());
-    blocks_ = std::move(opened->store);
+    GRAPEVINE_ASSIGN(auto&& opened, data_.OpenLedger(channel_, {}, control_.stop_asked));
+    blocks_ = std::move(opened.store);
     const std::uint64_t own_height = blocks_->height();
-    const auto is_same_chain = AppendFabricBlocks(files_, options_.from, *blocks_, control_);
-    if (!is_same_chain) return std::unexpected(is_same_chain.error());
-    if (!*is_same_chain) {
+    GRAPEVINE_ASSIGN(const auto& is_same_chain, AppendFabricBlocks(files_, options_.from, *blocks_, control_));
+    if (!is_same_chain) {
       return Fail(ErrorCode::kInvalid,
                   "the ledger in '{}' belongs to another chain than the Fabric peer's: remove that folder",
                   data_.LedgerFolder(channel_));
     }
     if (blocks_->height() > own_height) {
-      const auto noted = blocks_->reader().WriteNote(follower::kContinuedBlocksNote, std::to_string(blocks_->height()));
-      if (!noted) return std::unexpected(noted.error());
+      GRAPEVINE_TRY(blocks_->reader().WriteNote(follower::kContinuedBlocksNote, std::to_string(blocks_->height())));
     }
     if (blocks_->first_block() == 0 || data_.FindSnapshot(channel_)) {
-      if (auto built = Build(); !built) return std::unexpected(built.error());
+      GRAPEVINE_TRY(Build());
     }
     return CopiedChannel{.height = blocks_->height()};
   }
@@ -124,22 +119,19 @@ class ChannelPreparer {
  private:
   Result<void> Build() {
     if (options_.state_database.empty()) return {};
-    const auto note = ReadOrWriteNote();
-    if (!note) return std::unexpected(note.error());
-    if (auto built = BuildState(); !built) return built;
+    GRAPEVINE_ASSIGN(const auto& note, ReadOrWriteNote());
+    GRAPEVINE_TRY(BuildState());
     if (const msp::ChannelConfigPtr& config = builder_->chain().config) {
-      auto needs = node::ReadChannelNeeds(builder_->state()->store, config, options_.organization);
-      if (!needs) return std::unexpected(needs.error());
-      needs_ = std::move(*needs);
+      GRAPEVINE_ASSIGN(needs_, node::ReadChannelNeeds(builder_->state()->store, config, options_.organization));
     }
-    if (*note == kForeignPrivateData) return {};
+    if (note == kForeignPrivateData) return {};
     const std::string height = std::to_string(blocks_->height());
-    if (*note == height) {
+    if (note == height) {
       // The Fabric peer may have fetched missing data without a new block.
       if (auto found = FindIncomplete(); !found || !needs_ || needs_->incomplete.empty()) return found;
     }
     // The genesis block has no private data. A note above 0 tells the final import that the position is from here.
-    auto done = *note == "0" ? blocks_->reader().WriteNote(kPreparedNote, "1") : Result<void>();
+    auto done = note == "0" ? blocks_->reader().WriteNote(kPreparedNote, "1") : Result<void>();
     if (done) done = ImportSets();
     if (done) done = GatherSets();
     if (done) done = blocks_->reader().WriteNote(kPreparedNote, height);
@@ -149,9 +141,8 @@ class ChannelPreparer {
 
   // Fails if a collection is incomplete here although the Fabric peer may have the values.
   Result<void> CheckNothingIsLeftBehind() {
-    const auto fabric = ReadRunningPeer(files_, options_);
-    if (!fabric) return std::unexpected(fabric.error());
-    const auto counts = CountValuesLeftBehind(*fabric->folder, channel_, {data_.private_data(), channel_},
+    GRAPEVINE_ASSIGN(const auto& fabric, ReadRunningPeer(files_, options_));
+    const auto counts = CountValuesLeftBehind(*fabric.folder, channel_, {data_.private_data(), channel_},
                                               PreparedBlocks(), needs_->incomplete);
     if (!counts) return std::unexpected(counts.error());
     if (counts->empty()) return {};
@@ -179,9 +170,8 @@ class ChannelPreparer {
                                             std::make_shared<privatedata::ReaderHeights>());
     sets.guard()->organization = options_.organization;
     const auto names = privatedata::ListCollections(state, options_.organization);
-    auto incomplete = names ? privatedata::FindIncomplete(sets, state, *names) : std::unexpected(names.error());
-    if (!incomplete) return std::unexpected(incomplete.error());
-    needs_->incomplete = std::move(*incomplete);
+    GRAPEVINE_ASSIGN(needs_->incomplete,
+                     names ? privatedata::FindIncomplete(sets, state, *names) : std::unexpected(names.error()));
     return {};
   }
 
@@ -189,9 +179,8 @@ class ChannelPreparer {
     const ledger::BlockIndex index = data_.block_index(channel_);
     std::optional<std::uint64_t> last = index.RebuiltTo().value_or(std::nullopt);
     if (!last) last = index.LastIndexed().value_or(std::nullopt);
-    const auto start = ledger::ReadChainStart(files_, data_.ImportFolder(channel_));
-    if (!start) return std::unexpected(start.error());
-    std::uint64_t next = last.value_or(start->first_block);
+    GRAPEVINE_ASSIGN(const auto& start, ledger::ReadChainStart(files_, data_.ImportFolder(channel_)));
+    std::uint64_t next = last.value_or(start.first_block);
     ImportStep step(control_, channel_, "indexing block");
     auto opened =
         data_.OpenImport(channel_, [&] { return !step.Reach(std::min(next++, copied_height - 1), copied_height - 1); });
@@ -207,11 +196,9 @@ class ChannelPreparer {
     auto note = blocks_->reader().ReadNote(kPreparedNote);
     if (!note || !note->empty()) return note;
     privatedata::CommittedStore committed(data_.private_data(), channel_);
-    if (auto loaded = committed.Load(); !loaded) return std::unexpected(loaded.error());
+    GRAPEVINE_TRY(committed.Load());
     note = committed.progress() && !data_.HasLedger(channel_) ? kForeignPrivateData : "0";
-    if (auto written = blocks_->reader().WriteNote(kPreparedNote, *note); !written) {
-      return std::unexpected(written.error());
-    }
+    GRAPEVINE_TRY(blocks_->reader().WriteNote(kPreparedNote, *note));
     return note;
   }
 
@@ -227,7 +214,7 @@ class ChannelPreparer {
     auto builder = open();
     if (!builder && builder.error().code == ErrorCode::kCorrupt) {
       control_.log.Warn("channel {}: the world state is built again: {}", channel_, builder.error().message);
-      if (auto removed = folder.Remove(); !removed) return removed;
+      GRAPEVINE_TRY(folder.Remove());
       builder = open();
     }
     if (!builder) return std::unexpected(builder.error());
@@ -240,27 +227,24 @@ class ChannelPreparer {
     std::vector<follower::NextBlock> group;
     std::size_t bytes = 0;
     for (; number < blocks_->height() && group.size() < kPreparedGroupBlocks && bytes < kPreparedGroupBytes; ++number) {
-      auto read = reader.Read(number);
-      if (!read) return std::unexpected(read.error());
-      const msp::Block block(std::move(*read));
+      GRAPEVINE_ASSIGN(auto&& read, reader.Read(number));
+      const msp::Block block(std::move(read));
       bytes += block.size();
       group.push_back({number, block.bytes(), nullptr});
       if (block.is_config()) continue;
-      auto parsed = validation::PreparedBlock::ParseValidated(block);
-      if (!parsed) return std::unexpected(parsed.error());
-      group.back().prepared = std::make_shared<const validation::PreparedBlock>(std::move(*parsed));
+      GRAPEVINE_ASSIGN(auto&& parsed, validation::PreparedBlock::ParseValidated(block));
+      group.back().prepared = std::make_shared<const validation::PreparedBlock>(std::move(parsed));
     }
     return group;
   }
 
   Result<void> BuildState() {
-    if (auto opened = OpenState(); !opened) return opened;
+    GRAPEVINE_TRY(OpenState());
     ImportStep step(control_, channel_, "applying block");
     while (builder_->chain().height < blocks_->height()) {
-      if (auto goes_on = step.Reach(builder_->chain().height, blocks_->height() - 1); !goes_on) return goes_on;
-      const auto group = ReadGroup(builder_->chain().height);
-      if (!group) return std::unexpected(group.error());
-      if (auto error = builder_->Judge(*group).error) return std::unexpected(std::move(*error));
+      GRAPEVINE_TRY(step.Reach(builder_->chain().height, blocks_->height() - 1));
+      GRAPEVINE_ASSIGN(const auto& group, ReadGroup(builder_->chain().height));
+      if (auto error = builder_->Judge(group).error) return std::unexpected(std::move(*error));
     }
     return {};
   }
@@ -271,13 +255,11 @@ class ChannelPreparer {
     const FabricLedger ledger{
         .channel = channel_, .obstacle = {}, .height = blocks_->height(), .private_height = blocks_->height()};
     for (int fruitless = 0;;) {
-      const auto before = imported.Position();
-      if (!before) return std::unexpected(before.error());
-      const auto fabric = ReadRunningPeer(files_, options_);
-      if (!fabric) return std::unexpected(fabric.error());
-      const auto sets = ImportPrivateSets(*fabric->folder, ledger, data_.private_data(), control_);
+      GRAPEVINE_ASSIGN(const auto& before, imported.Position());
+      GRAPEVINE_ASSIGN(const auto& fabric, ReadRunningPeer(files_, options_));
+      const auto sets = ImportPrivateSets(*fabric.folder, ledger, data_.private_data(), control_);
       if (sets) return {};
-      fruitless = imported.Position().value_or(*before) == *before ? fruitless + 1 : 0;
+      fruitless = imported.Position().value_or(before) == before ? fruitless + 1 : 0;
       const bool may_pass = sets.error().code == ErrorCode::kIo && !IsFullDisk(sets.error());
       if (!may_pass || fruitless == kMaxFruitlessImports) return std::unexpected(sets.error());
     }
@@ -287,9 +269,8 @@ class ChannelPreparer {
     // A channel without private data has no store, and the node has no need to look at its old blocks first.
     const privatedata::ImportedSets imported(data_.private_data(), channel_);
     const auto position = imported.Position();
-    const auto waiting = position ? imported.FindBlock(0) : std::unexpected(position.error());
-    if (!waiting) return std::unexpected(waiting.error());
-    if (*position == 0 && !*waiting) return {};
+    GRAPEVINE_ASSIGN(const auto& waiting, position ? imported.FindBlock(0) : std::unexpected(position.error()));
+    if (*position == 0 && !waiting) return {};
     privatedata::PrivateDataLimits limits;
     limits.max_gathered_blocks = kPreparedGroupBlocks / 4;
     privatedata::PrivateStore store(data_.private_data(), blocks_->reader(), channel_, options_.organization, limits);
@@ -306,9 +287,9 @@ class ChannelPreparer {
       garbage.Add(outcome);
       const bool has_more = outcome.gathered.more || outcome.indexing.has_more;
       if (!outcome.health || (!has_more && garbage.empty())) return outcome.health;
-      if (auto goes_on = step.Reach(outcome.gathered_to - 1, height - 1); !goes_on) return goes_on;
+      GRAPEVINE_TRY(step.Reach(outcome.gathered_to - 1, height - 1));
       if (has_more) continue;
-      if (auto erased = garbage.Erase(data_.private_data(), channel_); !erased) return erased;
+      GRAPEVINE_TRY(garbage.Erase(data_.private_data(), channel_));
       is_erased = true;
     }
   }
@@ -354,7 +335,7 @@ Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& da
     if (!built) copied = std::unexpected(std::move(built.error()));
   }
   if (copied || !(is_full || IsFullDisk(copied.error()))) return copied;
-  if (auto discarded = DiscardChannelCopy(files, data, channel); !discarded) return std::unexpected(discarded.error());
+  GRAPEVINE_TRY(DiscardChannelCopy(files, data, channel));
   return Fail(ErrorCode::kExhausted,
               "less than {} MB were left for the Fabric peer, so the copy is removed: enlarge the volume; it needs {}",
               reserve_megabytes, estimate().ToString());
@@ -380,29 +361,27 @@ Result<std::vector<PreparedChannel>> PrepareTakeOver(base::FileSystem& files, co
   if (options.organization.empty()) {
     return Fail(ErrorCode::kInvalid, "peer.localMspId is not set: it says whose data this is");
   }
-  const auto data = DataFolder::Open(files, options.to);
-  if (!data) return std::unexpected(data.error());
+  GRAPEVINE_ASSIGN(const auto& data, DataFolder::Open(files, options.to));
   std::vector<PreparedChannel> channels;
   std::set<std::string> wanted;
   {
     const auto fabric = ReadRunningPeer(files, options);
-    const auto names = fabric ? fabric->folder->Channels() : std::unexpected(fabric.error());
-    if (!names) return std::unexpected(names.error());
-    for (const std::string& name : *names) {
+    GRAPEVINE_ASSIGN(const auto& names, fabric ? fabric->folder->Channels() : std::unexpected(fabric.error()));
+    for (const std::string& name : names) {
       channels.push_back({.channel = name});
-      if (!(*data)->HasLedger(name)) wanted.insert(name);
+      if (!data->HasLedger(name)) wanted.insert(name);
     }
   }
-  auto done = DiscardOtherCopies(files, **data, wanted);
-  if (done && !wanted.empty()) done = RecordUnfinished(files, **data, options, channels);
-  if (done && !channels.empty()) done = (*data)->UseRules(options.state_database);
+  auto done = DiscardOtherCopies(files, *data, wanted);
+  if (done && !wanted.empty()) done = RecordUnfinished(files, *data, options, channels);
+  if (done && !channels.empty()) done = data->UseRules(options.state_database);
   if (!done) return std::unexpected(done.error());
   for (PreparedChannel& one : channels) {
-    if (!wanted.contains(one.channel) && !TakesFabricBlocks(**data, one.channel)) {
+    if (!wanted.contains(one.channel) && !TakesFabricBlocks(*data, one.channel)) {
       one.skipped = "it was left or rolled back here, so the peer takes its blocks only from the network";
       continue;
     }
-    auto prepared = PrepareWithinSpace(files, **data, options, one, control);
+    auto prepared = PrepareWithinSpace(files, *data, options, one, control);
     if (prepared) {
       one.height = prepared->height;
       one.is_left_out = !prepared->left_out.empty();

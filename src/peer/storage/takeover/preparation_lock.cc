@@ -50,7 +50,7 @@ bool IsDataFolderClaimed(const std::string& data_folder) {
 
 base::Result<std::unique_ptr<base::FolderLock>> LockForPreparation(base::FileSystem& files,
                                                                    const std::string& data_folder) {
-  if (auto made = files.MakeFolder(PreparationLockOf(data_folder)); !made) return std::unexpected(made.error());
+  GRAPEVINE_TRY(files.MakeFolder(PreparationLockOf(data_folder)));
   auto lock = files.LockFolder(PreparationLockOf(data_folder));
   if (lock || lock.error().code != base::ErrorCode::kUnavailable) return lock;
   return base::Fail(base::ErrorCode::kUnavailable, "another `grapevine node prepare` runs in '{}'", data_folder);

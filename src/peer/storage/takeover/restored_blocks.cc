@@ -16,23 +16,22 @@ base::Result<void> AdoptRestoredBlocks(base::FileSystem& files, const std::strin
   auto channels = files.List(chains).value_or(std::vector<std::string>());
   std::erase_if(channels, [](const std::string& name) { return !IsChannelName(name); });
   if (channels.empty()) return {};
-  const auto data = DataFolder::Open(files, data_folder);
-  if (!data) return std::unexpected(data.error());
+  GRAPEVINE_ASSIGN(const auto& data, DataFolder::Open(files, data_folder));
   const bool has_private_store = IsTaken(shared_folder + "/ledgersData/pvtdataStore");
   for (const std::string& channel : channels) {
     const std::string restored = chains + "/" + channel;
-    if ((*data)->HasLedger(channel)) {
+    if (data->HasLedger(channel)) {
       log.Warn("channel {}: the blocks in '{}' are not used, because this peer has its own in '{}'", channel, restored,
-               (*data)->LedgerFolder(channel));
+               data->LedgerFolder(channel));
     } else if (has_private_store) {
       log.Warn(
           "channel {}: the blocks in '{}' are not used, because the Fabric peer's list of channels is missing: restore "
           "ledgersData/ledgerProvider, too",
           channel, restored);
     } else {
-      if (auto moved = (*data)->AdoptLedger(channel, restored); !moved) return moved;
+      GRAPEVINE_TRY(data->AdoptLedger(channel, restored));
       log.Info("channel {}: the restored blocks in '{}' are moved to '{}'", channel, restored,
-               (*data)->LedgerFolder(channel));
+               data->LedgerFolder(channel));
     }
   }
   return files.SyncFolder(chains);

@@ -31,21 +31,19 @@ namespace {
 // take-over, which needs that peer's databases.
 Result<std::vector<ImportedLedger>> ImportOnlyBlocks(base::FileSystem& files, const std::string& folder,
                                                      const base::Error& cause, const ImportControl& control) {
-  const auto data = DataFolder::Open(files, OwnPartOf(folder));
-  if (!data) return std::unexpected(data.error());
+  GRAPEVINE_ASSIGN(const auto& data, DataFolder::Open(files, OwnPartOf(folder)));
   const bool has_run = files.OpenForRead(OwnPartOf(folder) + "/grapevine/incarnation").has_value();
   if (!has_run) return std::unexpected(cause);
   std::vector<ImportedLedger> ledgers;
   for (const std::string& channel : files.List(ChainsFolder(folder)).value_or(std::vector<std::string>())) {
     if (!IsChannelName(channel)) continue;
-    if (!(*data)->HasLedger(channel)) {
+    if (!data->HasLedger(channel)) {
       control.log.Warn("channel {}: not taken over from the Fabric peer, whose databases cannot be read", channel);
       continue;
     }
     const std::uint64_t height = HeightOfFabricBlocks(files, ChainsFolder(folder) + "/" + channel);
-    const auto done =
-        ContinueLedger(files, folder, {.channel = channel, .obstacle = {}, .height = height}, **data, control);
-    if (!done) return std::unexpected(done.error());
+    GRAPEVINE_TRY(
+        ContinueLedger(files, folder, {.channel = channel, .obstacle = {}, .height = height}, *data, control));
     // The entries of its transient store were not imported, so the channel must not count as taken over.
     ledgers.push_back({.channel = channel, .height = height, .left_out = cause.message, .private_height = height});
   }
@@ -106,14 +104,14 @@ SharedFolder::~SharedFolder() {
 
 Result<void> SharedFolder::Lock() {
   const std::string place = folder_ + "/ledgersData/fileLock";
-  if (auto made = files_.MakeFolder(place); !made) return made;
+  GRAPEVINE_TRY(files_.MakeFolder(place));
   against_fabric_ = open((place + "/LOCK").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, DEFFILEMODE);
   if (against_fabric_ < 0) return Fail(ErrorCode::kIo, "cannot open '{}/LOCK': {}", place, std::strerror(errno));
   const auto lock_out_fabric = [&]() -> Result<void> {
     if (flock(against_fabric_, LOCK_SH | LOCK_NB) == 0) return {};
     return Fail(ErrorCode::kUnavailable, "a Fabric peer runs there: stop it first");
   };
-  if (auto locked = lock_out_fabric(); !locked) return locked;
+  GRAPEVINE_TRY(lock_out_fabric());
   auto lock = files_.LockFolder(place);
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
     return Fail(ErrorCode::kUnavailable, "another Grapevine peer runs there: stop it first");
@@ -125,14 +123,14 @@ Result<void> SharedFolder::Lock() {
   if (fs::exists(place + "/CURRENT", error)) return {};
   // LevelDB locks the same file with fcntl, which conflicts with flock on NFS and SMB.
   flock(against_fabric_, LOCK_UN);
-  if (const auto database = LevelDbIndex::Open(place); !database) return std::unexpected(database.error());
+  GRAPEVINE_TRY(LevelDbIndex::Open(place));
   return lock_out_fabric();
 }
 
 Result<void> SharedFolder::ShareChaincodes() {
-  if (auto made = files_.MakeFolder(OwnPartOf(folder_)); !made) return made;
+  GRAPEVINE_TRY(files_.MakeFolder(OwnPartOf(folder_)));
   for (const char* const name : {"/lifecycle", "/externalbuilder"}) {
-    if (auto made = files_.MakeFolder(folder_ + name); !made) return made;
+    GRAPEVINE_TRY(files_.MakeFolder(folder_ + name));
     // The link serves a node that is later given only its own part. ChaincodeFolder does without it.
     std::error_code ignored;
     fs::create_directory_symlink(std::string("..") + name, OwnPartOf(folder_) + name, ignored);
@@ -164,31 +162,27 @@ Result<void> SharedFolder::Import(const std::string& organization, const ImportC
 }
 
 Result<void> SharedFolder::ImportDespite(const base::Error& cause, const ImportControl& control) {
-  auto ledgers = ImportOnlyBlocks(files_, folder_, cause, control);
-  if (!ledgers) return std::unexpected(ledgers.error());
-  auto opened = OpenWayBack(std::move(*ledgers));
+  GRAPEVINE_ASSIGN(auto&& ledgers, ImportOnlyBlocks(files_, folder_, cause, control));
+  auto opened = OpenWayBack(std::move(ledgers));
   if (opened) way_back_->NoteDamage(cause);
   return opened;
 }
 
 Result<void> SharedFolder::OpenWayBack(std::vector<ImportedLedger> ledgers) {
-  auto way_back = WayBack::Open(files_, folder_, std::move(ledgers), log_);
-  if (!way_back) return std::unexpected(way_back.error());
-  way_back_ = std::move(*way_back);
+  GRAPEVINE_ASSIGN(way_back_, WayBack::Open(files_, folder_, std::move(ledgers), log_));
   return {};
 }
 
 Result<void> SharedFolder::PrepareWayBack(const std::function<bool()>& stop_asked) {
-  const auto data = DataFolder::Open(files_, OwnPartOf(folder_));
-  if (!data) return std::unexpected(data.error());
-  auto prepared = way_back_->Prepare(**data, stop_asked);
+  GRAPEVINE_ASSIGN(const auto& data, DataFolder::Open(files_, OwnPartOf(folder_)));
+  auto prepared = way_back_->Prepare(*data, stop_asked);
   // The call after one that has met damage repairs the store of private data.
-  return !prepared && prepared.error().code == ErrorCode::kCorrupt ? way_back_->Prepare(**data, stop_asked) : prepared;
+  return !prepared && prepared.error().code == ErrorCode::kCorrupt ? way_back_->Prepare(*data, stop_asked) : prepared;
 }
 
 Result<void> SharedFolder::GiveBack() {
   if (!is_attached_) {
-    if (auto prepared = PrepareWayBack({}); !prepared) return prepared;
+    GRAPEVINE_TRY(PrepareWayBack({}));
   }
   return way_back_->Report();
 }

@@ -36,12 +36,11 @@ class TransientMirror::Follower {
         HasChange(prefix_ + privatedata::kExpiryKind, false) && HasChange(prefix_ + privatedata::kUseKind, true);
     if (is_expiry_) batch_.MarkAsExpiry();
     for (const auto& [key, value] : outcome_) {
-      if (auto followed = FollowRecord(key[prefix_.size()], key.substr(prefix_.size() + 1), *value); !followed)
-        return followed;
+      GRAPEVINE_TRY(FollowRecord(key[prefix_.size()], key.substr(prefix_.size() + 1), *value));
     }
     for (const auto& [id, set] : privatedata::FindPushedChanges(mirror_.channel_, changes_)) {
       // Before an addition the record may name an entry of another height, if an earlier write reached the copy alone.
-      if (auto removed = batch_.Remove(MirrorRecord::kPending, id); !removed) return removed;
+      GRAPEVINE_TRY(batch_.Remove(MirrorRecord::kPending, id));
       if (set) batch_.AddPending(id, *set);
     }
     return batch_.Write();
@@ -86,19 +85,16 @@ class TransientMirror::Follower {
     if (is_expiry_) return batch_.EraseCommitted(*place);
     const std::string version = privatedata::VersionKey(place->block, place->transaction);
     named_key.remove_suffix(version.size());
-    const auto purge = ReadOutcome(prefix_ + privatedata::kPurgedKind + std::string(named_key));
-    if (!purge) return std::unexpected(purge.error());
-    return *purge >= version ? batch_.EraseCommitted(*place) : Result<void>();
+    GRAPEVINE_ASSIGN(const auto& purge, ReadOutcome(prefix_ + privatedata::kPurgedKind + std::string(named_key)));
+    return purge >= version ? batch_.EraseCommitted(*place) : Result<void>();
   }
 
   Result<void> FollowSet(const SetPlace& place, const std::optional<std::string>& held) {
     if (held && place.block >= mirror_.ledger_start_) return FollowHeld(place, *held);
     const std::string rest = privatedata::PlaceKey(place);
-    const auto copy = is_expiry_ ? std::nullopt : batch_.Read(MirrorRecord::kCommitted, rest);
-    if (!copy) return std::unexpected(copy.error());
-    const auto waits = *copy ? mirror_.WaitsAside(source_, place, **copy, outcome_) : false;
-    if (!waits) return std::unexpected(waits.error());
-    if (*waits) return {};
+    GRAPEVINE_ASSIGN(const auto& copy, is_expiry_ ? std::nullopt : batch_.Read(MirrorRecord::kCommitted, rest));
+    GRAPEVINE_ASSIGN(const auto& waits, copy ? mirror_.WaitsAside(source_, place, *copy, outcome_) : false);
+    if (waits) return {};
     if (held) return FollowHeld(place, *held);
     if (!HasChange(prefix_ + privatedata::kEarlierSetKind + rest, true)) {
       batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
@@ -136,9 +132,9 @@ class TransientMirror::Follower {
 
   // The node may have held only a part of the set before. Needless deletions would slow FindTrimmed down.
   Result<void> ForgetTrimmed(const SetPlace& place) {
-    const auto record = mirror_.store_.Get(MirrorKey(mirror_.channel_, MirrorRecord::kTrimmed, TrimmedKey(place)));
-    if (!record) return std::unexpected(record.error());
-    if (*record) batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
+    GRAPEVINE_ASSIGN(const auto& record,
+                     mirror_.store_.Get(MirrorKey(mirror_.channel_, MirrorRecord::kTrimmed, TrimmedKey(place))));
+    if (record) batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
     return {};
   }
 
@@ -183,7 +179,7 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
   }
 
   Result<void> Compact(ByteView first, ByteView end) override {
-    if (auto compacted = source_.private_data.Compact(first, end); !compacted) return compacted;
+    GRAPEVINE_TRY(source_.private_data.Compact(first, end));
     if (is_abandoned_() || !end.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
     return mirror_.EraseUrgent(source_.stop_asked);
   }
@@ -249,7 +245,7 @@ Result<void> TransientMirror::Clear() {
   const ReadMirroredBlock no_blocks;
   MirrorBatch batch(store_, channel_, no_blocks);
   batch.DeleteRecord(MirrorRecord::kRange, {});
-  if (auto written = batch.Write(); !written) return written;
+  GRAPEVINE_TRY(batch.Write());
   const std::string prefix = channel_ + '\0';
   auto cleared = privatedata::WalkKeys(store_, prefix, [&](ByteView rest) {
     base::IndexBatch one;

@@ -60,14 +60,13 @@ Result<std::vector<std::string>> TransientMirror::ListErasures() const {
 // Everything is urgent in a copy of one slice.
 Result<void> TransientMirror::EraseUrgent(const std::function<bool()>& stop_asked) {
   const std::scoped_lock erasing(erasing_);
-  auto requests = ListErasures();
-  if (!requests) return std::unexpected(requests.error());
+  GRAPEVINE_ASSIGN(auto&& requests, ListErasures());
   const std::uint64_t parts = PartsPerSlice();
-  if (parts < kIdParts) std::erase_if(*requests, [](const std::string& id) { return id.size() < kErasedIdDigits; });
-  for (std::span<const std::string> left = *requests; !left.empty();) {
+  if (parts < kIdParts) std::erase_if(requests, [](const std::string& id) { return id.size() < kErasedIdDigits; });
+  for (std::span<const std::string> left = requests; !left.empty();) {
     if (stop_asked && stop_asked()) return base::Fail(base::ErrorCode::kCancelled, "the peer is stopping");
     const auto slice = FirstSliceOf(left, parts);
-    if (auto erased = EraseSlice(slice); !erased) return erased;
+    GRAPEVINE_TRY(EraseSlice(slice));
     left = left.subspan(slice.size());
   }
   return {};
@@ -76,31 +75,28 @@ Result<void> TransientMirror::EraseUrgent(const std::function<bool()>& stop_aske
 // The slices take turns. The turn is stored, so that frequent restarts do not keep the last ones waiting.
 Result<bool> TransientMirror::EraseNextSlice() {
   const std::scoped_lock erasing(erasing_);
-  if (auto split = SplitErasureOfAll(); !split) return std::unexpected(split.error());
-  const auto requests = ListErasures();
-  if (!requests) return std::unexpected(requests.error());
-  if (requests->empty()) return false;
+  GRAPEVINE_TRY(SplitErasureOfAll());
+  GRAPEVINE_ASSIGN(const auto& requests, ListErasures());
+  if (requests.empty()) return false;
   const std::string turn_key = MirrorKey(channel_, MirrorRecord::kErasedTo);
-  const auto last = store_.Get(turn_key);
-  if (!last) return std::unexpected(last.error());
+  GRAPEVINE_ASSIGN(const auto& last, store_.Get(turn_key));
   const std::uint64_t parts = PartsPerSlice();
-  auto next = std::ranges::upper_bound(*requests, last->value_or(""));
-  if (next == requests->end() || parts == kIdParts) next = requests->begin();
-  const auto slice = FirstSliceOf({next, requests->end()}, parts);
-  if (auto erased = EraseSlice(slice); !erased) return std::unexpected(erased.error());
+  auto next = std::ranges::upper_bound(requests, last.value_or(""));
+  if (next == requests.end() || parts == kIdParts) next = requests.begin();
+  const auto slice = FirstSliceOf({next, requests.end()}, parts);
+  GRAPEVINE_TRY(EraseSlice(slice));
   base::IndexBatch turn;
   const std::uint64_t last_part = std::min(PartOfId(slice.front()) + parts, kIdParts) - 1;
   turn.Put(turn_key, std::max(slice.back(), fmt::format("{:0{}x}~", last_part, kExpiredIdDigits)));
-  if (auto written = store_.Write(turn, false); !written) return std::unexpected(written.error());
-  return slice.size() < requests->size();
+  GRAPEVINE_TRY(store_.Write(turn, false));
+  return slice.size() < requests.size();
 }
 
 // Replaces a request to erase everything by one for each part, so that the work can be stopped and resumed.
 Result<void> TransientMirror::SplitErasureOfAll() {
   const std::string all = MirrorKey(channel_, MirrorRecord::kErase);
-  const auto request = store_.Get(all);
-  if (!request) return std::unexpected(request.error());
-  if (!*request) return {};
+  GRAPEVINE_ASSIGN(const auto& request, store_.Get(all));
+  if (!request) return {};
   base::IndexBatch batch;
   batch.Delete(all);
   for (std::uint64_t i = 0; i < kIdParts; ++i) batch.Put(all + fmt::format("{:0{}x}", i, kExpiredIdDigits), "");
@@ -115,14 +111,13 @@ Result<void> TransientMirror::EraseSlice(std::span<const std::string> id_starts)
     keys.second = std::max(keys.second, TransientContentKeys(channel_, id_start).second);
     begun.Put(MirrorKey(channel_, MirrorRecord::kErase, id_start), kErasureBegun);
   }
-  if (auto written = store_.Write(begun, false); !written) return written;
-  if (auto erased = erase_(keys); !erased) return erased;
+  GRAPEVINE_TRY(store_.Write(begun, false));
+  GRAPEVINE_TRY(erase_(keys));
   const std::scoped_lock lock(mutex_);
   base::IndexBatch settled;
   for (const auto& [key, value] : begun.changes) {
-    const auto request = store_.Get(key);
-    if (!request) return std::unexpected(request.error());
-    if (*request == value) settled.Delete(key);
+    GRAPEVINE_ASSIGN(const auto& request, store_.Get(key));
+    if (request == value) settled.Delete(key);
   }
   return store_.Write(settled, false);
 }

@@ -76,7 +76,7 @@ class TransientMirror::Updater {
   // Call this after each change of the batch in a long loop.
   Result<void> WriteIfFull() {
     if (source_.stop_asked && source_.stop_asked()) {
-      if (auto written = batch_.Write(); !written) return written;
+      GRAPEVINE_TRY(batch_.Write());
       return base::Fail(ErrorCode::kCancelled, "the peer is stopping");
     }
     return batch_.is_full() ? batch_.Write() : Result<void>();
@@ -101,9 +101,8 @@ class TransientMirror::Updater {
         auto removed = batch_.Remove(MirrorRecord::kCommitted, rest);
         return removed ? WriteIfFull() : removed;
       }
-      const auto content = batch_.Read(MirrorRecord::kCommitted, rest);
-      if (!content) return std::unexpected(content.error());
-      if (!*content) copied_to_.reset();
+      GRAPEVINE_ASSIGN(const auto& content, batch_.Read(MirrorRecord::kCommitted, rest));
+      if (!content) copied_to_.reset();
       has_reached_end = true;
       return base::Fail(ErrorCode::kCancelled, "only an error ends a walk");
     });
@@ -116,9 +115,8 @@ class TransientMirror::Updater {
 
   // The range must not claim the blocks whose records RemoveTaken is about to remove.
   Result<void> NarrowRange() {
-    const auto record = store_.Get(MirrorKey(channel_, MirrorRecord::kRange));
-    if (!record) return std::unexpected(record.error());
-    ByteView value = *record ? ByteView(**record) : ByteView();
+    GRAPEVINE_ASSIGN(const auto& record, store_.Get(MirrorKey(channel_, MirrorRecord::kRange)));
+    ByteView value = record ? ByteView(*record) : ByteView();
     const auto range = privatedata::TakeVersion(value);
     if (range && value != kMirrorFormat) return DistrustEarlierCopy();
     if (!range || range->first > target_.first_block) return {};
@@ -134,7 +132,7 @@ class TransientMirror::Updater {
       mirror_.log_.Info("channel {}: checking the private data that an earlier release has copied for the Fabric peer",
                         channel_);
       committed_.LeaveGarbage(0);
-      if (auto synced = committed_.Sync(); !synced) return synced;
+      GRAPEVINE_TRY(committed_.Sync());
     }
     batch_.PutRecord(MirrorRecord::kErase, {}, "");
     batch_.DeleteRecord(MirrorRecord::kRange, {});
@@ -143,20 +141,18 @@ class TransientMirror::Updater {
 
   // The files keep the entries that a Fabric peer has deleted, and no record names them.
   Result<void> EraseAfterOtherProgram() {
-    const auto covered = store_.Get(MirrorKey(channel_, MirrorRecord::kCovered));
-    if (!covered) return std::unexpected(covered.error());
-    if (covered->value_or("") == target_.opening) return {};
-    if (covered->value_or("") != target_.previous_opening) batch_.PutRecord(MirrorRecord::kErase, {}, "");
+    GRAPEVINE_ASSIGN(const auto& covered, store_.Get(MirrorKey(channel_, MirrorRecord::kCovered)));
+    if (covered.value_or("") == target_.opening) return {};
+    if (covered.value_or("") != target_.previous_opening) batch_.PutRecord(MirrorRecord::kErase, {}, "");
     batch_.PutRecord(MirrorRecord::kCovered, {}, target_.opening);
     return batch_.Write();
   }
 
   // Returns the first block of which the node may lack sets without knowing it.
   Result<std::uint64_t> FirstUncheckedBlock() const {
-    const auto damage = committed_.DamageMark();
-    if (!damage) return std::unexpected(damage.error());
+    GRAPEVINE_ASSIGN(const auto& damage, committed_.DamageMark());
     const auto& progress = committed_.progress();
-    return progress && progress->damage == *damage && progress->lost_to == 0 ? progress->next : 0;
+    return progress && progress->damage == damage && progress->lost_to == 0 ? progress->next : 0;
   }
 
   // Returns the content of a set's entry, unless the node has that set as held, imported or set aside.
@@ -168,36 +164,32 @@ class TransientMirror::Updater {
     if (*own) return std::nullopt;
     auto copy = batch_.Read(MirrorRecord::kCommitted, rest);
     if (!copy || !*copy) return copy;
-    const auto waits = mirror_.WaitsAside(source_, place, **copy);
-    if (!waits) return std::unexpected(waits.error());
-    if (*waits) return std::nullopt;
+    GRAPEVINE_ASSIGN(const auto& waits, mirror_.WaitsAside(source_, place, **copy));
+    if (waits) return std::nullopt;
     return copy;
   }
 
   // A store that was removed, damaged or restored gets the sets as imported ones, so they come with their blocks.
   Result<void> RestoreCommitted() {
-    const auto first = FirstUncheckedBlock();
-    if (!first) return std::unexpected(first.error());
+    GRAPEVINE_ASSIGN(const auto& first, FirstUncheckedBlock());
     base::IndexBatch group;
     std::size_t bytes = 0;
     const auto restore = [&](const SetPlace& place) -> Result<void> {
-      const auto rwset = ReadLackingCommitted(place);
-      if (!rwset) return std::unexpected(rwset.error());
-      if (!*rwset) return {};
-      imported_.Add(place, **rwset, group);
-      bytes += (*rwset)->size() + group.changes.back().first.size();
+      GRAPEVINE_ASSIGN(const auto& rwset, ReadLackingCommitted(place));
+      if (!rwset) return {};
+      imported_.Add(place, *rwset, group);
+      bytes += rwset->size() + group.changes.back().first.size();
       if (bytes < kRestoredGroupBytes) return {};
       bytes = 0;
       return source_.private_data.Write(std::exchange(group, {}), true);
     };
-    for (std::string next = privatedata::VersionKey(*first, 0);;) {
-      const auto place = FindCommitted(next);
-      if (!place) return std::unexpected(place.error());
-      if (!*place) return group.changes.empty() ? Result<void>() : source_.private_data.Write(group, true);
-      auto done = restore(**place);
+    for (std::string next = privatedata::VersionKey(first, 0);;) {
+      GRAPEVINE_ASSIGN(const auto& place, FindCommitted(next));
+      if (!place) return group.changes.empty() ? Result<void>() : source_.private_data.Write(group, true);
+      auto done = restore(*place);
       if (done) done = WriteIfFull();
       if (!done) return done;
-      next = privatedata::PlaceKey(**place) + '\0';
+      next = privatedata::PlaceKey(*place) + '\0';
     }
   }
 
@@ -216,16 +208,14 @@ class TransientMirror::Updater {
   }
 
   Result<void> UpdateCommitted() {
-    const auto uses = RecordsBelow(source_.private_data, channel_ + '\0' + privatedata::kUseKind);
-    if (!uses) return std::unexpected(uses.error());
-    const auto copied_uses = RecordsBelow(store_, MirrorKey(channel_, MirrorRecord::kUse));
-    if (!copied_uses) return std::unexpected(copied_uses.error());
-    if (copied_to_ && *uses == *copied_uses) return CopyCommitted(*copied_to_);
+    GRAPEVINE_ASSIGN(const auto& uses, RecordsBelow(source_.private_data, channel_ + '\0' + privatedata::kUseKind));
+    GRAPEVINE_ASSIGN(const auto& copied_uses, RecordsBelow(store_, MirrorKey(channel_, MirrorRecord::kUse)));
+    if (copied_to_ && uses == copied_uses) return CopyCommitted(*copied_to_);
     copied_to_.reset();
     batch_.DeleteRecord(MirrorRecord::kRange, {});
-    if (auto removed = RemoveGone(); !removed) return removed;
-    for (const auto& [collection, use] : *copied_uses) batch_.DeleteRecord(MirrorRecord::kUse, collection);
-    for (const auto& [collection, use] : *uses) batch_.PutRecord(MirrorRecord::kUse, collection, use);
+    GRAPEVINE_TRY(RemoveGone());
+    for (const auto& [collection, use] : copied_uses) batch_.DeleteRecord(MirrorRecord::kUse, collection);
+    for (const auto& [collection, use] : uses) batch_.PutRecord(MirrorRecord::kUse, collection, use);
     return CopyCommitted(target_.first_block);
   }
 
@@ -238,25 +228,21 @@ class TransientMirror::Updater {
     if (const auto checked = committed_.CheckPurgesHold(place.block); !checked) {  // The set may be lost unnoticed.
       return checked.error().code == ErrorCode::kUnavailable ? Result<bool>(false) : std::unexpected(checked.error());
     }
-    const auto standing = committed_.StandingOf(place);
-    if (!standing) return std::unexpected(standing.error());
-    if (*standing != privatedata::Standing::kUnknown) return false;
-    const auto lacking = ReadLackingCommitted(place);
-    if (!lacking) return std::unexpected(lacking.error());
-    if (*lacking) return true;
+    GRAPEVINE_ASSIGN(const auto& standing, committed_.StandingOf(place));
+    if (standing != privatedata::Standing::kUnknown) return false;
+    GRAPEVINE_ASSIGN(const auto& lacking, ReadLackingCommitted(place));
+    if (lacking) return true;
     // A record without an entry goes, too.
-    const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
-    if (!copy) return std::unexpected(copy.error());
-    return !*copy;
+    GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+    return !copy;
   }
 
   Result<void> RemoveGone() {
     auto removed = Walk(MirrorRecord::kCommitted, [&](ByteView rest) -> Result<void> {
       ByteView key = rest;
       const auto place = privatedata::TakePlace(key);
-      const auto is_gone = place ? IsGone(*place) : true;
-      if (!is_gone) return std::unexpected(is_gone.error());
-      return *is_gone ? batch_.Remove(MirrorRecord::kCommitted, rest) : Result<void>();
+      GRAPEVINE_ASSIGN(const auto& is_gone, place ? IsGone(*place) : true);
+      return is_gone ? batch_.Remove(MirrorRecord::kCommitted, rest) : Result<void>();
     });
     if (!removed) return removed;
     // CopyCommitted writes the records that still hold again.
@@ -288,7 +274,7 @@ class TransientMirror::Updater {
       return copied && mirror_.unreadable_.empty();
     };
     if (first != kAllBlocks) {
-      if (auto read = committed_.ForEachHeld(first, kAllBlocks, copy); !read) return read;
+      GRAPEVINE_TRY(committed_.ForEachHeld(first, kAllBlocks, copy));
     }
     if (!copied) return copied;
     if (mirror_.unreadable_.empty()) SetCopiedTo(copied_to_.emplace(kAllBlocks));
@@ -296,12 +282,11 @@ class TransientMirror::Updater {
   }
 
   Result<void> CopyOne(const SetPlace& place, ByteView rwset) {
-    const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
-    if (!copy) return std::unexpected(copy.error());
-    if (*copy == rwset) return {};
-    const auto waits = *copy && place.block < source_.ledger_start ? mirror_.WaitsAside(source_, place, **copy) : false;
-    if (!waits) return std::unexpected(waits.error());
-    if (*waits) return {};
+    GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+    if (copy == rwset) return {};
+    GRAPEVINE_ASSIGN(const auto& waits,
+                     copy&& place.block < source_.ledger_start ? mirror_.WaitsAside(source_, place, *copy) : false);
+    if (waits) return {};
     const auto added = mirror_.Copy(batch_, place, rwset);
     if (added) return {};
     if (added.error().code == ErrorCode::kCancelled) return std::unexpected(added.error());
@@ -311,38 +296,34 @@ class TransientMirror::Updater {
   }
 
   Result<void> CopyPending(const std::string& id) {
-    const auto copy = batch_.Read(MirrorRecord::kPending, id);
-    if (!copy) return std::unexpected(copy.error());
-    if (*copy) return {};
-    const auto set = privatedata::ReadPushedSet(source_.private_data, channel_, id);
-    if (!set) return std::unexpected(set.error());
-    if (*set) batch_.AddPending(id, **set);
+    GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kPending, id));
+    if (copy) return {};
+    GRAPEVINE_ASSIGN(const auto& set, privatedata::ReadPushedSet(source_.private_data, channel_, id));
+    if (set) batch_.AddPending(id, *set);
     return WriteIfFull();
   }
 
   // A store that is new or was ever damaged may have lost the uncommitted sets that it lacks, so it gets them back. The
   // gatherer then finds those whose transactions were committed meanwhile.
   Result<void> RestorePending(bool revisits) {
-    const auto damage = committed_.DamageMark();
-    if (!damage) return std::unexpected(damage.error());
-    if (damage->empty() && committed_.progress()) return {};
+    GRAPEVINE_ASSIGN(const auto& damage, committed_.DamageMark());
+    if (damage.empty() && committed_.progress()) return {};
     const std::uint64_t height = committed_.progress() ? committed_.progress()->next : 0;
     privatedata::PrivateDataLimits limits;
     limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // These sets were admitted before.
     privatedata::TransientStore pushed(source_.private_data, channel_, limits);
     bool is_first = true;
     return Walk(MirrorRecord::kPending, [&](ByteView id) -> Result<void> {
-      auto sets = ReadLackingPending(id);
-      if (!sets) return std::unexpected(sets.error());
-      if (sets->empty()) return {};
+      GRAPEVINE_ASSIGN(auto&& sets, ReadLackingPending(id));
+      if (sets.empty()) return {};
       Result<void> done;
       if (std::exchange(is_first, false)) {
         if (revisits) done = privatedata::RevisitBlocks(committed_, target_.first_block);
         if (done) done = pushed.KeepBareContent(height);
         if (done) done = pushed.Mend();
       }
-      sets->front().height = std::max(sets->front().height, height);
-      if (done) done = pushed.Add(*sets).front();
+      sets.front().height = std::max(sets.front().height, height);
+      if (done) done = pushed.Add(sets).front();
       return done || done.error().code == ErrorCode::kInvalid ? Result<void>() : done;
     });
   }
@@ -350,9 +331,8 @@ class TransientMirror::Updater {
   // Returns no set if the node has it, or if the Fabric peer has taken its entry.
   Result<std::vector<privatedata::PushedSet>> ReadLackingPending(ByteView id) const {
     const auto own = privatedata::TransientReader(source_.private_data, channel_).Read(std::string(id));
-    const auto record = own ? store_.Get(MirrorKey(channel_, MirrorRecord::kPending, id)) : own;
-    if (!record) return std::unexpected(record.error());
-    const auto entry = TransientEntry::Decode(record->value_or(""));
+    GRAPEVINE_ASSIGN(const auto& record, own ? store_.Get(MirrorKey(channel_, MirrorRecord::kPending, id)) : own);
+    const auto entry = TransientEntry::Decode(record.value_or(""));
     if (*own || !entry) return {};
     return ReadTransientEntry(store_, channel_, *entry);
   }
@@ -360,17 +340,15 @@ class TransientMirror::Updater {
   Result<void> RemovePending() {
     const privatedata::TransientReader pending(source_.private_data, channel_);
     return Walk(MirrorRecord::kPending, [&](ByteView id) -> Result<void> {
-      const auto content = pending.Read(std::string(id));
-      if (!content) return std::unexpected(content.error());
-      return *content ? Result<void>() : batch_.Remove(MirrorRecord::kPending, id);
+      GRAPEVINE_ASSIGN(const auto& content, pending.Read(std::string(id)));
+      return content ? Result<void>() : batch_.Remove(MirrorRecord::kPending, id);
     });
   }
 
   Result<void> AddPending() {
-    const auto ids = privatedata::ListPushedSets(source_.private_data, channel_);
-    if (!ids) return std::unexpected(ids.error());
-    for (const std::string& id : *ids) {
-      if (auto copied = CopyPending(id); !copied) return copied;
+    GRAPEVINE_ASSIGN(const auto& ids, privatedata::ListPushedSets(source_.private_data, channel_));
+    for (const std::string& id : ids) {
+      GRAPEVINE_TRY(CopyPending(id));
     }
     return batch_.Write();
   }
@@ -391,7 +369,7 @@ class TransientMirror::Updater {
       if (!is_replaced) continue;
       batch_.Remove(entry);
       --left;
-      if (auto written = WriteIfFull(); !written) return written;
+      GRAPEVINE_TRY(WriteIfFull());
     }
     if (left == 0) batch_.PutRecord(MirrorRecord::kOnlyOwn, {}, target_.opening);
     return batch_.Write();
@@ -400,36 +378,30 @@ class TransientMirror::Updater {
   // The Fabric peer had the imported sets without an entry once, and has lost its ledger since.
   Result<void> FindUnvalidated() {
     for (std::uint64_t next = target_.first_block;;) {
-      const auto block = imported_.FindBlock(next);
-      if (!block) return std::unexpected(block.error());
-      if (!*block) return {};
-      const auto sets = imported_.Read(**block);
-      if (!sets) return std::unexpected(sets.error());
-      for (const auto& [place, rwset] : *sets) {
-        const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
-        if (!copy) return std::unexpected(copy.error());
-        if (!*copy) mirror_.unvalidated_.insert(**block);
+      GRAPEVINE_ASSIGN(const auto& block, imported_.FindBlock(next));
+      if (!block) return {};
+      GRAPEVINE_ASSIGN(const auto& sets, imported_.Read(*block));
+      for (const auto& [place, rwset] : sets) {
+        GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+        if (!copy) mirror_.unvalidated_.insert(*block);
       }
-      next = **block + 1;
+      next = *block + 1;
     }
   }
 
   Result<void> FindGaps() {
-    if (auto found = FindUnvalidated(); !found) return found;
+    GRAPEVINE_TRY(FindUnvalidated());
     for (const auto& [collection, use] : committed_.uses()) {
-      const auto block = mirror_.FindTrimmed(collection);
-      if (!block) return std::unexpected(block.error());
-      if (*block) mirror_.trimmed_.emplace(collection, **block);
+      GRAPEVINE_ASSIGN(const auto& block, mirror_.FindTrimmed(collection));
+      if (block) mirror_.trimmed_.emplace(collection, *block);
     }
     for (const SetPlace& place : target_.missing) {
-      const auto held = committed_.Read(place);
-      if (!held) return std::unexpected(held.error());
-      if (!*held) mirror_.missing_in_both_.insert(place);
-      if (!*held || privatedata::NamedKeyHashes(**held).empty()) continue;
+      GRAPEVINE_ASSIGN(const auto& held, committed_.Read(place));
+      if (!held) mirror_.missing_in_both_.insert(place);
+      if (!held || privatedata::NamedKeyHashes(*held).empty()) continue;
       // The operator was told about a trimmed set before the Fabric peer's turn, and nothing helps any more.
-      const auto trimmed = store_.Get(MirrorKey(channel_, MirrorRecord::kTrimmed, TrimmedKey(place)));
-      if (!trimmed) return std::unexpected(trimmed.error());
-      if (!*trimmed) mirror_.passed_.try_emplace({place.chaincode, place.collection}, place.block);
+      GRAPEVINE_ASSIGN(const auto& trimmed, store_.Get(MirrorKey(channel_, MirrorRecord::kTrimmed, TrimmedKey(place))));
+      if (!trimmed) mirror_.passed_.try_emplace({place.chaincode, place.collection}, place.block);
     }
     return {};
   }

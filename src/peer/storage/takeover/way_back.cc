@@ -59,7 +59,7 @@ WayBack::WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<Le
 Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const std::string& folder,
                                                std::vector<ImportedLedger> fabric_ledgers, base::Logger log) {
   // LevelDB would make the folder readable for other users.
-  if (auto made = files.MakeFolder(TransientStoreOf(folder)); !made) return std::unexpected(made.error());
+  GRAPEVINE_TRY(files.MakeFolder(TransientStoreOf(folder)));
   std::string previous_opening = LastOpeningOf(TransientStoreOf(folder));
   const auto has_bad_record = HasBadLogRecord(TransientStoreOf(folder));
   auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
@@ -110,9 +110,8 @@ WayBack::Channel& WayBack::ChannelOf(const std::string& name) {
 }
 
 Result<void> WayBack::Prepare(DataFolder& data, const std::function<bool()>& stop_asked) {
-  const auto running = data.Channels();
-  if (!running) return std::unexpected(running.error());
-  std::set<std::string> channels(running->begin(), running->end());
+  GRAPEVINE_ASSIGN(const auto& running, data.Channels());
+  std::set<std::string> channels(running.begin(), running.end());
   std::ranges::copy(data.PausedChannels(), std::inserter(channels, channels.end()));
   {
     // The Fabric peer is still in a channel that the node has left.
@@ -165,15 +164,14 @@ void WayBack::ImportLeftOut(const std::string& channel, const MirrorSource& sour
   if (theirs.left_out.empty() || theirs.was_here || theirs.is_leaving) return;
   eraser_.Close();
   const auto sets = [&]() -> Result<std::uint64_t> {
-    const auto scratch = FolderDraft::Make(files_, OwnPartOf(folder_) + "/grapevine/import" + kDraftEnd);
-    if (!scratch) return std::unexpected(scratch.error());
-    const auto from = FabricFolder::OpenRunning(files_, folder_, (*scratch)->path());
-    if (!from) return std::unexpected(from.error());
+    GRAPEVINE_ASSIGN(const auto& scratch,
+                     FolderDraft::Make(files_, OwnPartOf(folder_) + "/grapevine/import" + kDraftEnd));
+    GRAPEVINE_ASSIGN(const auto& from, FabricFolder::OpenRunning(files_, folder_, scratch->path()));
     const FabricLedger ledger{
         .channel = channel, .obstacle = {}, .height = theirs.height, .private_height = theirs.private_height};
     const ImportControl control{.log = log_, .stop_asked = source.stop_asked};
-    return is_mirroring() ? ImportPrivateSetsAtJoin(**from, *store_, ledger, source.private_data, control)
-                          : ImportPrivateSets(**from, ledger, source.private_data, control);
+    return is_mirroring() ? ImportPrivateSetsAtJoin(*from, *store_, ledger, source.private_data, control)
+                          : ImportPrivateSets(*from, ledger, source.private_data, control);
   }();
   if (!sets) {
     log_.Warn("channel {}: the Fabric peer's private data is not taken over ({}); the next start tries again", channel,
@@ -262,9 +260,8 @@ Result<void> WayBack::Report() const {
 Result<void> RemoveWayBack(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!IsChannelName(channel) || (!std::filesystem::exists(TransientStoreOf(folder), error) && !error)) return {};
-  const auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
-  if (!store) return std::unexpected(store.error());
-  return MakeMirror(**store, channel, {})->Clear();
+  GRAPEVINE_ASSIGN(const auto& store, LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric));
+  return MakeMirror(*store, channel, {})->Clear();
 }
 
 }  // namespace grapevine::runtime

@@ -127,9 +127,7 @@ base::Result<void> Demo::SetUpFolders() {
     return base::Fail(ErrorCode::kInvalid, "--blocks '{}': name the network whose chain it is, too, with --network",
                       options_.blocks);
   }
-  auto temporary = TemporaryFolder::Make("demo");
-  if (!temporary) return std::unexpected(temporary.error());
-  temporary_ = std::move(*temporary);
+  GRAPEVINE_ASSIGN(temporary_, TemporaryFolder::Make("demo"));
   if (ledgers_.empty()) ledgers_ = temporary_->path() + "/ledgers";
   if (!network_.empty()) return {};
   network_ = temporary_->path() + "/network";
@@ -142,11 +140,10 @@ base::Result<void> Demo::SetUpFolders() {
 }
 
 base::Result<void> Demo::SetUp() {
-  if (auto ready = SetUpFolders(); !ready) return ready;
+  GRAPEVINE_TRY(SetUpFolders());
   const std::string genesis = FirstExisting(network_, {"mychannel.genesis.block", "mychannel.block"});
-  auto content = runtime::ReadFile(genesis, "the genesis block");
-  if (!content) return std::unexpected(content.error());
-  world_.genesis = base::Bytes(std::move(*content));
+  GRAPEVINE_ASSIGN(auto&& content, runtime::ReadFile(genesis, "the genesis block"));
+  world_.genesis = base::Bytes(std::move(content));
   auto config = msp::ChannelConfig::FromBlock(world_.genesis);
   if (!config) return base::Wrap(config.error(), "the genesis block");
   world_.genesis_config = std::move(*config);
@@ -154,33 +151,30 @@ base::Result<void> Demo::SetUp() {
   for (std::size_t organization = 1; organization <= options_.orgs; ++organization) {
     // The first organisations take what does not divide evenly.
     const std::size_t peers = options_.peers / options_.orgs + (organization <= options_.peers % options_.orgs ? 1 : 0);
-    if (auto made = SetUpOrganization(organization, peers); !made) return made;
+    GRAPEVINE_TRY(SetUpOrganization(organization, peers));
   }
   return SetUpOrderer();
 }
 
 base::Result<void> Demo::SetUpOrderer() {
-  auto material = ReadOrderer(network_);
-  if (!material) return std::unexpected(material.error());
+  GRAPEVINE_ASSIGN(auto&& material, ReadOrderer(network_));
   ReplayOrdererOptions options;
   options.chain.path = options_.blocks.empty()
                            ? FirstExisting(network_, {"blocks/orderer.blockfile_000000", "chain/blockfile_000000"})
                            : options_.blocks;
   options.chain.genesis = world_.genesis;
   options.listen = "127.0.0.1:0";
-  options.tls_certificate = std::move(material->tls_certificate);
-  options.tls_key = std::move(material->tls_key);
+  options.tls_certificate = std::move(material.tls_certificate);
+  options.tls_key = std::move(material.tls_key);
   for (const auto& authority : world_.genesis_config->application_tls_authorities()) {
     options.tls_client_authorities.push_back(msp::EncodePem("CERTIFICATE", authority->der()));
   }
-  auto orderer = ReplayOrderer::Start({.executor = loop_,
-                                       .workers = workers_,
-                                       .random = random_,
-                                       .metrics = metrics_,
-                                       .log = base::Logger(&log_, "orderer")},
-                                      loop_, files_, options);
-  if (!orderer) return std::unexpected(orderer.error());
-  orderer_ = std::move(*orderer);
+  GRAPEVINE_ASSIGN(orderer_, ReplayOrderer::Start({.executor = loop_,
+                                                   .workers = workers_,
+                                                   .random = random_,
+                                                   .metrics = metrics_,
+                                                   .log = base::Logger(&log_, "orderer")},
+                                                  loop_, files_, options));
   world_.orderer = orderer_->address();
   return {};
 }
@@ -189,10 +183,9 @@ base::Result<void> Demo::SetUpOrganization(std::size_t organization, std::size_t
   if (peers == 0)
     return base::Fail(ErrorCode::kInvalid, "--peers {} is less than --orgs {}: each needs one", options_.peers,
                       options_.orgs);
-  const auto material = ReadPeers(network_, organization, peers);
-  if (!material) return std::unexpected(material.error());
+  GRAPEVINE_ASSIGN(const auto& material, ReadPeers(network_, organization, peers));
   base::Endpoint bootstrap;
-  for (const auto& files : *material) {
+  for (const auto& files : material) {
     auto peer = DemoPeer::Create(world_, files, ledgers_ + "/" + files.name, bootstrap,
                                  peers_.empty() ? options_.page : "", peers_.size() + 1,
                                  [this](DemoPeer& which, std::uint64_t number) { Committed(which, number); });
@@ -208,8 +201,8 @@ base::Result<void> Demo::SetUpOrganization(std::size_t organization, std::size_t
 }
 
 base::Result<void> Demo::Run() {
-  if (auto ready = SetUp(); !ready) return ready;
-  if (auto possible = CheckFaults(); !possible) return possible;
+  GRAPEVINE_TRY(SetUp());
+  GRAPEVINE_TRY(CheckFaults());
   if (!options_.page.empty()) {
     out_ << fmt::format("To watch them in a browser, as {} sees them: http://{}/\n\n", peers_.front()->name(),
                         peers_.front()->page())

@@ -34,10 +34,9 @@ base::Result<std::vector<std::string>> FindFiles(base::FileSystem& files, const 
     return base::Fail(ErrorCode::kInvalid, "'{}' has the channels of {}: name one of these folders", where.path,
                       fmt::join(folders, ", "));
   }
-  const auto numbers = ledger::ListBlockFiles(files, folders.front());
-  if (!numbers) return std::unexpected(numbers.error());
+  GRAPEVINE_ASSIGN(const auto& numbers, ledger::ListBlockFiles(files, folders.front()));
   std::vector<std::string> paths;
-  for (const std::uint64_t number : *numbers) paths.push_back(ledger::BlockFilePath(folders.front(), number));
+  for (const std::uint64_t number : numbers) paths.push_back(ledger::BlockFilePath(folders.front(), number));
   return paths;
 }
 
@@ -45,10 +44,9 @@ base::Result<std::vector<std::string>> FindFiles(base::FileSystem& files, const 
 
 base::Result<std::shared_ptr<const RecordedChain>> RecordedChain::Open(base::FileSystem& files,
                                                                        const RecordedChainFiles& where) {
-  const auto paths = FindFiles(files, where);
-  if (!paths) return std::unexpected(paths.error());
+  GRAPEVINE_ASSIGN(const auto& paths, FindFiles(files, where));
   std::shared_ptr<RecordedChain> chain(new RecordedChain(files));
-  if (auto indexed = chain->Index(*paths, where.genesis); !indexed) return std::unexpected(indexed.error());
+  GRAPEVINE_TRY(chain->Index(paths, where.genesis));
   return chain;
 }
 
@@ -63,7 +61,7 @@ base::Result<void> RecordedChain::Index(const std::vector<std::string>& paths, c
   }
   genesis_ = genesis;
   for (std::uint32_t file = 0; file < paths_.size(); ++file) {
-    if (auto indexed = IndexFile(file); !indexed) return indexed;
+    GRAPEVINE_TRY(IndexFile(file));
   }
   return InspectFirst();
 }
@@ -74,31 +72,29 @@ base::Result<void> RecordedChain::IndexFile(std::uint32_t file) {
   if (!opened) return base::Wrap(opened.error(), "the block file of the chain");
   ledger::RecordReader reader(std::move(*opened), 0, ledger::BlockFilesLimits{}.max_record_bytes);
   for (;;) {
-    const auto record = reader.Next();
-    if (!record) return std::unexpected(record.error());
-    if (record->state == ReadState::kEnd) return {};
-    if (record->state != ReadState::kRecord) {
-      return base::Fail(ErrorCode::kCorrupt, "the block file '{}' is damaged at offset {}: {}", path, record->offset,
-                        record->problem);
+    GRAPEVINE_ASSIGN(const auto& record, reader.Next());
+    if (record.state == ReadState::kEnd) return {};
+    if (record.state != ReadState::kRecord) {
+      return base::Fail(ErrorCode::kCorrupt, "the block file '{}' is damaged at offset {}: {}", path, record.offset,
+                        record.problem);
     }
-    const std::uint64_t number = record->block.header.number;
+    const std::uint64_t number = record.block.header.number;
     if (places_.empty() && number == 1 && !genesis_.empty()) {
       places_.push_back({.offset = 0, .file = kGenesisFile, .configuration = true});
     }
     if (number != places_.size()) {
       return base::Fail(ErrorCode::kInvalid, "the block file '{}' has block {} at offset {} where block {} should be{}",
-                        path, number, record->offset, places_.size(),
+                        path, number, record.offset, places_.size(),
                         places_.empty() ? ": name the first file of a chain" : "");
     }
-    places_.push_back({.offset = record->offset, .file = file, .configuration = ledger::IsConfigBlock(record->block)});
+    places_.push_back({.offset = record.offset, .file = file, .configuration = ledger::IsConfigBlock(record.block)});
   }
 }
 
 base::Result<void> RecordedChain::InspectFirst() {
   if (places_.empty()) return base::Fail(ErrorCode::kInvalid, "there is no block in '{}'", paths_.front());
-  const auto first = Read(0);
-  if (!first) return std::unexpected(first.error());
-  const auto block = msp::ParseBlock(*first);
+  GRAPEVINE_ASSIGN(const auto& first, Read(0));
+  const auto block = msp::ParseBlock(first);
   if (!block) return base::Wrap(block.error(), "block 0 of '{}'", paths_.front());
   const std::string hash = block->header.Hash().ToString();
   if (!first_hash_.empty() && hash != first_hash_) {
@@ -118,17 +114,15 @@ base::Result<void> RecordedChain::InspectFirst() {
 base::Result<base::Bytes> RecordedChain::Read(std::uint64_t number) const {
   const Place& place = places_[number];
   if (place.file == kGenesisFile) return genesis_;
-  auto file = ledger::OpenBlockFile(files_, paths_[place.file]);
-  if (!file) return std::unexpected(file.error());
-  ledger::RecordReader reader(std::move(*file), place.offset, ledger::BlockFilesLimits{}.max_record_bytes,
+  GRAPEVINE_ASSIGN(auto&& file, ledger::OpenBlockFile(files_, paths_[place.file]));
+  ledger::RecordReader reader(std::move(file), place.offset, ledger::BlockFilesLimits{}.max_record_bytes,
                               ledger::RecordReader::kSingleBytes);
-  const auto record = reader.Next();
-  if (!record) return std::unexpected(record.error());
-  if (record->state != ReadState::kRecord || record->block.header.number != number) {
+  GRAPEVINE_ASSIGN(const auto& record, reader.Next());
+  if (record.state != ReadState::kRecord || record.block.header.number != number) {
     return base::Fail(ErrorCode::kCorrupt, "the block file '{}' was changed: block {} is no longer at offset {}",
                       paths_[place.file], number, place.offset);
   }
-  return base::Bytes(ledger::SerializeBlock(record->block));
+  return base::Bytes(ledger::SerializeBlock(record.block));
 }
 
 }  // namespace grapevine::app

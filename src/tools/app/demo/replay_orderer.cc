@@ -27,25 +27,21 @@ base::Result<std::optional<rpc::TlsServerConfig>> MakeTls(const ReplayOrdererOpt
 base::Result<std::unique_ptr<ReplayOrderer>> ReplayOrderer::Start(base::Environment environment, base::IoLoop& loop,
                                                                   base::FileSystem& files,
                                                                   const ReplayOrdererOptions& options) {
-  auto tls = MakeTls(options);
-  if (!tls) return std::unexpected(tls.error());
-  auto recorded = RecordedChain::Open(files, options.chain);
-  if (!recorded) return std::unexpected(recorded.error());
-  auto chain = ReplayChain::Create(environment, std::move(*recorded), options.start_height);
-  if (!chain) return std::unexpected(chain.error());
+  GRAPEVINE_ASSIGN(auto&& tls, MakeTls(options));
+  GRAPEVINE_ASSIGN(auto&& recorded, RecordedChain::Open(files, options.chain));
+  GRAPEVINE_ASSIGN(auto&& chain, ReplayChain::Create(environment, std::move(recorded), options.start_height));
 
-  const bool mutual_tls = tls->has_value() && (*tls)->require_client_certificate;
+  const bool mutual_tls = tls.has_value() && tls->require_client_certificate;
   rpc::ServerOptions server_options;
   server_options.listen_address = options.listen;
-  server_options.tls = std::move(*tls);
+  server_options.tls = std::move(tls);
   if (server_options.tls) server_options.tls->workers = &environment.workers;
   server_options.listener = base::Listener::kOrderer;
-  auto server = rpc::GrpcServer::Listen(loop, std::move(server_options), &environment.metrics);
-  if (!server) return std::unexpected(server.error());
+  GRAPEVINE_ASSIGN(auto&& server, rpc::GrpcServer::Listen(loop, std::move(server_options), &environment.metrics));
 
   std::unique_ptr<ReplayOrderer> orderer(new ReplayOrderer);
-  orderer->chain_ = std::move(*chain);
-  orderer->server_ = std::move(*server);
+  orderer->chain_ = std::move(chain);
+  orderer->server_ = std::move(server);
   delivery::DeliverServiceConfig config;
   config.mutual_tls = mutual_tls;
   orderer->service_ = std::make_unique<delivery::DeliverService>(environment, *orderer->server_, config);

@@ -14,9 +14,8 @@ constexpr char kReaders[] = "/Channel/Readers";
 constexpr base::Duration kShortestPause = std::chrono::milliseconds(5);
 
 base::Result<msp::ChannelConfigPtr> ReadConfiguration(const RecordedChain& recorded, std::uint64_t number) {
-  const auto block = recorded.Read(number);
-  if (!block) return std::unexpected(block.error());
-  auto config = msp::ChannelConfig::FromBlock(*block);
+  GRAPEVINE_ASSIGN(const auto& block, recorded.Read(number));
+  auto config = msp::ChannelConfig::FromBlock(block);
   if (!config) return base::Wrap(config.error(), "the configuration in block {} cannot be applied", number);
   return config;
 }
@@ -29,10 +28,9 @@ base::Result<std::unique_ptr<ReplayChain>> ReplayChain::Create(base::Environment
   const std::uint64_t height = std::clamp<std::uint64_t>(start_height, 1, recorded->height());
   std::uint64_t newest = height - 1;
   while (newest > 0 && !recorded->IsConfigBlock(newest)) --newest;
-  auto config = ReadConfiguration(*recorded, newest);
-  if (!config) return std::unexpected(config.error());
+  GRAPEVINE_ASSIGN(auto&& config, ReadConfiguration(*recorded, newest));
   return std::unique_ptr<ReplayChain>(
-      new ReplayChain(std::move(environment), std::move(recorded), height, std::move(*config)));
+      new ReplayChain(std::move(environment), std::move(recorded), height, std::move(config)));
 }
 
 ReplayChain::ReplayChain(base::Environment environment, std::shared_ptr<const RecordedChain> recorded,

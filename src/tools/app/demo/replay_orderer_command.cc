@@ -79,8 +79,7 @@ void Announce(const ReplayOrderer& orderer, const Options& options, std::ostream
 
 // Runs the orderer until SIGTERM or SIGINT.
 Result<void> Run(const Options& options, std::ostream& out) {
-  const auto orderer_options = ReadFiles(options);
-  if (!orderer_options) return std::unexpected(orderer_options.error());
+  GRAPEVINE_ASSIGN(const auto& orderer_options, ReadFiles(options));
   runtime::LogOutput log;
   runtime::PosixFileSystem files;
   runtime::EventLoop loop;
@@ -92,10 +91,9 @@ Result<void> Run(const Options& options, std::ostream& out) {
   runtime::WorkerPool workers(loop, kOrdererWorkers);
   const base::Environment environment{
       .executor = loop, .workers = workers, .random = random, .metrics = metrics, .log = base::Logger(&log, "orderer")};
-  const auto orderer = ReplayOrderer::Start(environment, loop, files, *orderer_options);
-  if (!orderer) return std::unexpected(orderer.error());
-  Announce(**orderer, options, out);
-  (*orderer)->chain().Grow(options.rate);
+  GRAPEVINE_ASSIGN(const auto& orderer, ReplayOrderer::Start(environment, loop, files, orderer_options));
+  Announce(*orderer, options, out);
+  orderer->chain().Grow(options.rate);
   loop.Run();
   return {};
 }

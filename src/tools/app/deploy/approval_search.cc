@@ -76,29 +76,27 @@ base::Result<void> ApprovalSearch::Search(PeerClient& peer, const std::set<std::
   const runtime::EventLoop& loop = peer.connection().waiter().loop();
   const base::SteadyTime deadline = loop.Now() + limit;
   const RemoteBlocks blocks(peer, channel_);
-  const auto info = blocks.ReadInfo();
-  if (!info) return std::unexpected(info.error());
-  const auto first = height_ == 0 ? blocks.FindFirstBlock() : height_;
-  if (!first) return std::unexpected(first.error());
-  const bool lacks_blocks = std::exchange(height_, info->height) < *first;
+  GRAPEVINE_ASSIGN(const auto& info, blocks.ReadInfo());
+  GRAPEVINE_ASSIGN(const auto& first, height_ == 0 ? blocks.FindFirstBlock() : height_);
+  const bool lacks_blocks = std::exchange(height_, info.height) < first;
   std::uint64_t size = kFirstSearchedRange;
-  for (std::uint64_t end = info->height; end > *first; size = std::min(2 * size, kMaxSearchedRange)) {
-    const std::uint64_t begin = end - std::min(size, end - *first);
+  for (std::uint64_t end = info.height; end > first; size = std::min(2 * size, kMaxSearchedRange)) {
+    const std::uint64_t begin = end - std::min(size, end - first);
     ApprovalsById in_range;
     bool is_last = false;
     const auto visit = [&](const RemoteBlock& block) -> base::Result<bool> {
       if (CollectApprovals(block.view, name_, sequence_, in_range)) is_last = true;
       if (loop.Now() < deadline) return true;
-      return base::Fail(base::ErrorCode::kTimeout, "only the newest {} blocks were read in {} s", info->height - end,
+      return base::Fail(base::ErrorCode::kTimeout, "only the newest {} blocks were read in {} s", info.height - end,
                         limit / std::chrono::seconds(1));
     };
-    if (auto read = blocks.ReadRange({.first = begin, .last = end - 1}, visit); !read) return read;
+    GRAPEVINE_TRY(blocks.ReadRange({.first = begin, .last = end - 1}, visit));
     found.merge(in_range);
     if (is_last || std::ranges::all_of(wanted, [&](const std::string& id) { return found.contains(id); })) return {};
     end = begin;
   }
   if (!lacks_blocks) return {};
-  return base::Fail(base::ErrorCode::kNotFound, "the peer has no blocks before {}", *first);
+  return base::Fail(base::ErrorCode::kNotFound, "the peer has no blocks before {}", first);
 }
 
 base::Result<void> ApprovalSearch::Update(PeerClient& peer, const std::set<std::string>& wanted, base::Duration limit) {

@@ -62,35 +62,31 @@ Result<DeployPeers> ChooseDeployPeers(const DeployOptions& options, const Deploy
   client.only_reads = options.is_dry_run;
   if (!options.addresses.empty()) client.given.address = options.addresses.front();
   const runtime::ProcessEnvironment environment = runtime::ReadProcessEnvironment();
-  const auto first = ChooseClient(client, environment, kDevAdmin);
-  if (!first) return std::unexpected(first.error());
-  DeployPeers peers{
-      {first->profile}, request.channel.empty() ? first->channel : request.channel, !first->channel.empty()};
+  GRAPEVINE_ASSIGN(const auto& first, ChooseClient(client, environment, kDevAdmin));
+  DeployPeers peers{{first.profile}, request.channel.empty() ? first.channel : request.channel, !first.channel.empty()};
   std::vector<std::string> addresses = options.addresses;
   const bool takes_all = addresses.empty() && client.peer.empty();
   if (peers.is_development && !options.is_dry_run) {
-    const auto own = first->has_named_peer ? Result<void>() : CheckOwnNetwork(client.folder);
-    if (!own) return std::unexpected(own.error());
+    GRAPEVINE_TRY(first.has_named_peer ? Result<void>() : CheckOwnNetwork(client.folder));
     NameGuessedNetwork(client.folder, err);
   }
   if (takes_all && !client.connection_profile.empty()) {
     for (const std::string& name : ListOwnProfilePeers(client.connection_profile)) {
       client.peer = name;
-      const auto further = ChooseClient(client, environment, kDevAdmin);
-      if (!further) return std::unexpected(further.error());
-      if (further->profile.address != first->profile.address) peers.profiles.push_back(further->profile);
+      GRAPEVINE_ASSIGN(const auto& further, ChooseClient(client, environment, kDevAdmin));
+      if (further.profile.address != first.profile.address) peers.profiles.push_back(further.profile);
     }
   } else if (const auto network = FindRunningNetwork(client.folder); takes_all && peers.is_development && network) {
-    for (const std::string& name : network->plan.channel(first->channel).peers) {
+    for (const std::string& name : network->plan.channel(first.channel).peers) {
       const DevNode& node = network->plan.peers[network->plan.PeerIndex(name)];
-      if (node.msp_id == first->profile.msp_id) addresses.push_back(network->plan.Address(node.port));
+      if (node.msp_id == first.profile.msp_id) addresses.push_back(network->plan.Address(node.port));
     }
   }
   for (std::string& address : addresses) {
     if (const std::size_t scheme = address.find("://"); scheme != std::string::npos) address.erase(0, scheme + 3);
     if (address.ends_with('/')) address.pop_back();
-    if (address == first->profile.address) continue;
-    peers.profiles.push_back(first->profile);
+    if (address == first.profile.address) continue;
+    peers.profiles.push_back(first.profile);
     peers.profiles.back().address = address;
     peers.profiles.back().server_name.clear();  // It is the first peer's name.
   }
@@ -271,16 +267,15 @@ struct DeploySession {
     const auto first = deployment.Plan(wish, {std::chrono::seconds(options.search_seconds), options.is_only_named});
     if (!first) return std::unexpected(first.error());
     PrintPlan(wish, *first, package);
-    const auto left = options.is_dry_run ? first : CarryOut(wish, *first, package);
-    if (!left) return std::unexpected(left.error());
+    GRAPEVINE_ASSIGN(const auto& left, options.is_dry_run ? first : CarryOut(wish, *first, package));
     say(options.is_dry_run ? "Nothing was done, because this is a dry run."
-                           : fmt::format("Sequence {} of {} is {}.", left->terms.sequence(), wish.name,
-                                         left->is_committed ? "deployed" : "approved, and needs further approvals"));
+                           : fmt::format("Sequence {} of {} is {}.", left.terms.sequence(), wish.name,
+                                         left.is_committed ? "deployed" : "approved, and needs further approvals"));
     if (package.is_service && !options.is_dry_run)
       say(fmt::format("The service must be running at {}, with CHAINCODE_ID={}", request.source, package.id));
-    PrintMissing(*left);
-    if (options.json) PrintJson(*left, *first, package.id);
-    if (!left->is_committed && !options.is_dry_run) context.status = kStatusApprovalsMissing;
+    PrintMissing(left);
+    if (options.json) PrintJson(left, *first, package.id);
+    if (!left.is_committed && !options.is_dry_run) context.status = kStatusApprovalsMissing;
     return {};
   }
 
@@ -290,21 +285,17 @@ struct DeploySession {
       return MakeDeployedPackage(request.wish.name, source, options.allowed_keys, waiter, say);
     };
     if (request.kind != DeployRequest::Source::kInstalledPackage) return make(request.source);
-    const auto bytes = deployment.Download(request.source);
-    if (!bytes) return std::unexpected(bytes.error());
-    const auto folder = TemporaryFolder::Make("package");
-    if (!folder) return std::unexpected(folder.error());
-    const std::string file = (*folder)->path() + "/installed.tar.gz";
-    if (auto put = PutFile(file, *bytes); !put) return std::unexpected(put.error());
+    GRAPEVINE_ASSIGN(const auto& bytes, deployment.Download(request.source));
+    GRAPEVINE_ASSIGN(const auto& folder, TemporaryFolder::Make("package"));
+    const std::string file = folder->path() + "/installed.tar.gz";
+    GRAPEVINE_TRY(PutFile(file, bytes));
     return make(file);
   }
 };
 
 Result<void> RunDeploy(const DeployOptions& options, CommandContext& context) {
-  const auto request = ReadDeployRequest(options.arguments, options.client.channel);
-  if (!request) return std::unexpected(request.error());
-  const auto peers = ChooseDeployPeers(options, *request, context.err);
-  if (!peers) return std::unexpected(peers.error());
+  GRAPEVINE_ASSIGN(const auto& request, ReadDeployRequest(options.arguments, options.client.channel));
+  GRAPEVINE_ASSIGN(const auto& peers, ChooseDeployPeers(options, request, context.err));
   const SayLine say = [&](const std::string& line) {
     (options.json ? context.err : context.out) << PrintableLines(line) << '\n' << std::flush;
   };
@@ -312,14 +303,11 @@ Result<void> RunDeploy(const DeployOptions& options, CommandContext& context) {
   runtime::WorkerPool workers(loop, 1);
   Waiter waiter(loop);
   // A wrong identity or address is told before a build that may take minutes.
-  const auto deployment = Deployment::Connect(waiter, workers, peers->profiles, peers->channel, say);
-  if (!deployment) return std::unexpected(deployment.error());
-  const auto wish = CompleteWish(*request, (*deployment)->channel());
-  if (!wish) return std::unexpected(wish.error());
-  const DeploySession session{options, *request, *peers, **deployment, waiter, say, context};
-  const auto package = session.MakePackage();
-  if (!package) return std::unexpected(package.error());
-  return session.Deploy(*wish, *package);
+  GRAPEVINE_ASSIGN(const auto& deployment, Deployment::Connect(waiter, workers, peers.profiles, peers.channel, say));
+  GRAPEVINE_ASSIGN(const auto& wish, CompleteWish(request, deployment->channel()));
+  const DeploySession session{options, request, peers, *deployment, waiter, say, context};
+  GRAPEVINE_ASSIGN(const auto& package, session.MakePackage());
+  return session.Deploy(wish, package);
 }
 
 void AddDeployDefinitionOptions(CLI::App& command, DeployArguments& arguments) {

@@ -30,14 +30,12 @@ bool HasFormOfPackageId(std::string_view text) {
 }
 
 Result<std::vector<ProjectEntry>> ReadProjectEntries(const std::filesystem::path& file) {
-  const auto text = ReadPlainFile(file, "the project's description");
-  if (!text) return std::unexpected(text.error());
-  const auto plan = ParsePlanFile(*text, file);
-  if (!plan) return std::unexpected(plan.error());
-  return project::ReadYaml(*text, file, [&](const project::YamlNode& root) {
+  GRAPEVINE_ASSIGN(const auto& text, ReadPlainFile(file, "the project's description"));
+  GRAPEVINE_ASSIGN(const auto& plan, ParsePlanFile(text, file));
+  return project::ReadYaml(text, file, [&](const project::YamlNode& root) {
     std::vector<ProjectEntry> entries;
     for (const project::YamlNode* node : root["chaincodes"].Elements()) {
-      ProjectEntry entry{plan->chaincodes[entries.size()], {}};
+      ProjectEntry entry{plan.chaincodes[entries.size()], {}};
       for (std::string* path : {&entry.definition.source, &entry.definition.collections_file}) {
         if (!path->empty()) *path = FullPath(file.parent_path() / *path);
       }
@@ -115,21 +113,19 @@ Result<void> TakeSourceOfEntry(DeployRequest& request) {
 // Sets the source and the project's entries, and returns NAME[@CHANNEL].
 Result<std::string> ReadChaincodeArgument(const std::string& argument, DeployRequest& request) {
   const auto find_entries = [&](const std::string& meant, const std::string& folder) -> Result<std::string> {
-    auto entries = FindProjectEntries(meant.substr(0, meant.find('@')), folder);
-    if (!entries) return std::unexpected(entries.error());
-    request.entries = std::move(*entries);
+    GRAPEVINE_ASSIGN(request.entries, FindProjectEntries(meant.substr(0, meant.find('@')), folder));
     return meant;
   };
   const std::size_t equals = argument.find('=');
   if (equals == std::string::npos) {
-    if (auto found = find_entries(argument, ""); !found) return found;
+    GRAPEVINE_TRY(find_entries(argument, ""));
     if (!request.entries.empty()) {
-      if (auto taken = TakeSourceOfEntry(request); !taken) return std::unexpected(taken.error());
+      GRAPEVINE_TRY(TakeSourceOfEntry(request));
       return argument;
     }
   }
   request.typed_source = argument.substr(equals + 1);
-  if (auto read = ReadTypedSource(request); !read) return std::unexpected(read.error());
+  GRAPEVINE_TRY(ReadTypedSource(request));
   return find_entries(equals == std::string::npos ? std::filesystem::path(request.source).filename().string()
                                                   : argument.substr(0, equals),
                       request.kind == DeployRequest::Source::kFolder ? request.source : "");
@@ -155,20 +151,19 @@ Result<const ProjectEntry*> ChooseProjectEntry(std::vector<ProjectEntry>& entrie
 
 Result<DeployRequest> ReadDeployRequest(const DeployArguments& arguments, const std::string& channel) {
   DeployRequest request{.wish = arguments.wish, .channel = channel};
-  const auto meant = ReadChaincodeArgument(arguments.chaincode, request);
-  if (!meant) return std::unexpected(meant.error());
-  const std::size_t at = meant->find('@');
-  const std::string& name = request.wish.name = meant->substr(0, at);
+  GRAPEVINE_ASSIGN(const auto& meant, ReadChaincodeArgument(arguments.chaincode, request));
+  const std::size_t at = meant.find('@');
+  const std::string& name = request.wish.name = meant.substr(0, at);
   if (!validation::IsChaincodeName(name))
     return Fail(ErrorCode::kInvalid, "'{}' {}; write NAME=PATH", name, kChaincodeNameRule);
   if (at != std::string::npos) {
-    if (!channel.empty() && channel != meant->substr(at + 1))
-      return Fail(ErrorCode::kInvalid, "{} and -c {} name different channels", *meant, channel);
-    request.channel = meant->substr(at + 1);
+    if (!channel.empty() && channel != meant.substr(at + 1))
+      return Fail(ErrorCode::kInvalid, "{} and -c {} name different channels", meant, channel);
+    request.channel = meant.substr(at + 1);
   }
   // These options may begin with NAME=, as those of `dev` do.
   const auto value_of = [&](const std::string& typed) {
-    return typed.starts_with(name + "=") || typed.starts_with(*meant + "=") ? typed.substr(typed.find('=') + 1) : typed;
+    return typed.starts_with(name + "=") || typed.starts_with(meant + "=") ? typed.substr(typed.find('=') + 1) : typed;
   };
   if (arguments.policy) {
     const auto policy = ParseApplicationPolicy(value_of(*arguments.policy));
@@ -181,15 +176,14 @@ Result<DeployRequest> ReadDeployRequest(const DeployArguments& arguments, const 
 
 Result<DeploymentWish> CompleteWish(const DeployRequest& request, const std::string& channel) {
   std::vector<ProjectEntry> entries = request.entries;
-  const auto entry = ChooseProjectEntry(entries, channel);
-  if (!entry) return std::unexpected(entry.error());
-  DevDefinition project = *entry != nullptr ? (*entry)->definition : DevDefinition();
+  GRAPEVINE_ASSIGN(const auto& entry, ChooseProjectEntry(entries, channel));
+  DevDefinition project = entry != nullptr ? entry->definition : DevDefinition();
   DeploymentWish wish = request.wish;
-  if (*entry != nullptr) wish.project = {project.place, project.policy, project.is_init_required};
+  if (entry != nullptr) wish.project = {project.place, project.policy, project.is_init_required};
   if (request.collections_file.empty() && project.collections) {
     wish.collections = project.collections;
     wish.collections_file = project.place;
-    wish.without_read_rule = (*entry)->without_read_rule;
+    wish.without_read_rule = entry->without_read_rule;
     return wish;
   }
   std::string file = request.collections_file.empty() ? project.collections_file : request.collections_file;
@@ -198,9 +192,7 @@ Result<DeploymentWish> CompleteWish(const DeployRequest& request, const std::str
     file = OwnCollectionsFile(project);
     if (std::error_code ignored; project.source.empty() || !std::filesystem::exists(file, ignored)) return wish;
   }
-  const auto collections = ReadCollectionsFile(file);
-  if (!collections) return std::unexpected(collections.error());
-  wish.collections = *collections;
+  GRAPEVINE_ASSIGN(wish.collections, ReadCollectionsFile(file));
   wish.collections_file = file;
   const auto text = ReadPlainFile(file, "the collections");
   const auto read = text ? ParseCollections(*text, &wish.without_read_rule) : text;

@@ -46,19 +46,16 @@ Result<void> CheckDeployable(const check::BuiltChaincode& chaincode) {
 Result<std::string> PackSourceFolder(const std::string& name, const std::string& folder, Waiter& waiter,
                                      const SayLine& say, std::set<std::string>& allowed_keys,
                                      std::optional<NodeBuild>& build) {
-  auto scratch = TemporaryFolder::Make("deploy");
-  if (!scratch) return std::unexpected(scratch.error());
-  auto package = PackFolder(folder, FullPath((*scratch)->path()), waiter, say);
-  if (!package) return std::unexpected(package.error());
-  const check::BuiltChaincode& chaincode = package->built;
-  if (auto checked = CheckDeployable(chaincode); !checked) return std::unexpected(checked.error());
+  GRAPEVINE_ASSIGN(auto&& scratch, TemporaryFolder::Make("deploy"));
+  GRAPEVINE_ASSIGN(auto&& package, PackFolder(folder, FullPath(scratch->path()), waiter, say));
+  const check::BuiltChaincode& chaincode = package.built;
+  GRAPEVINE_TRY(CheckDeployable(chaincode));
   for (const std::string& problem : check::ReadBuildProblems(chaincode, "stale-output")) say("Warning: " + problem);
-  if (!package->clean_copy.empty()) build = NodeBuild{std::move(*scratch), package->clean_copy, chaincode.output};
-  allowed_keys.merge(package->brought_back);
-  auto code = PackArchive(package->files, kCodeOwner);
-  if (!code) return code;
-  const nlohmann::ordered_json metadata = {{"path", package->path}, {"type", package->type}, {"label", name}};
-  return PackArchive({{"metadata.json", metadata.dump()}, {"code.tar.gz", std::move(*code)}});
+  if (!package.clean_copy.empty()) build = NodeBuild{std::move(scratch), package.clean_copy, chaincode.output};
+  allowed_keys.merge(package.brought_back);
+  GRAPEVINE_ASSIGN(auto&& code, PackArchive(package.files, kCodeOwner));
+  const nlohmann::ordered_json metadata = {{"path", package.path}, {"type", package.type}, {"label", name}};
+  return PackArchive({{"metadata.json", metadata.dump()}, {"code.tar.gz", std::move(code)}});
 }
 
 }  // namespace

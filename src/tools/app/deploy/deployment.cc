@@ -36,22 +36,21 @@ Result<std::unique_ptr<Deployment>> Deployment::Connect(Waiter& waiter, base::Wo
                                                         SayLine say) {
   std::unique_ptr<Deployment> deployment(new Deployment(waiter, workers, std::move(channel), std::move(say)));
   for (const ClientProfile& profile : peers) {
-    if (auto added = deployment->AddPeer(profile); !added) return std::unexpected(added.error());
+    GRAPEVINE_TRY(deployment->AddPeer(profile));
   }
   deployment->facts_.msp_id = peers.front().msp_id;
   return deployment;
 }
 
 Result<void> Deployment::AddPeer(const ClientProfile& profile) {
-  auto client = PeerClient::Connect(waiter_, workers_, profile);
-  if (!client) return std::unexpected(client.error());
-  if (const auto installed = LifecycleClient(**client, "").Installed(); !installed) {
+  GRAPEVINE_ASSIGN(auto&& client, PeerClient::Connect(waiter_, workers_, profile));
+  if (const auto installed = LifecycleClient(*client, "").Installed(); !installed) {
     if (installed.error().code != ErrorCode::kInvalid) return base::Wrap(installed.error(), "{}", profile.address);
     return base::Wrap(installed.error(),
                       "deploying needs an administrator of the peer's own organisation, but {} refuses '{}' of {}",
                       profile.address, profile.msp_folder, profile.msp_id);
   }
-  const auto channels = ListPeerChannels(**client);
+  const auto channels = ListPeerChannels(*client);
   if (!channels) return base::Wrap(channels.error(), "{}", profile.address);
   if (channel_.empty() && channels->size() > 1)
     return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(*channels, ", "));
@@ -61,11 +60,11 @@ Result<void> Deployment::AddPeer(const ClientProfile& profile) {
                 fmt::join(*channels, ", "));
   }
   // The answer shows the peer's identity. Discovery may know the peer by another address.
-  if (const auto defined = LifecycleClient(**client, channel_).Defined(); !defined)
+  if (const auto defined = LifecycleClient(*client, channel_).Defined(); !defined)
     return base::Wrap(defined.error(), "{} does not tell the chaincodes of channel {}", profile.address, channel_);
-  std::string identity = (*client)->last_endorser();
+  std::string identity = client->last_endorser();
   if (std::ranges::count(peers_, identity, &Peer::identity) == 0)
-    peers_.push_back({.client = std::move(*client), .identity = std::move(identity)});
+    peers_.push_back({.client = std::move(client), .identity = std::move(identity)});
   return {};
 }
 
@@ -86,25 +85,16 @@ Result<void> Deployment::ReadChannel() {
 // The peer refuses the last query unless the committed sequence is still the same, so the facts fit each other.
 Result<void> Deployment::ReadFacts(const DeploymentWish& wish) {
   LifecycleClient lifecycle(gateway(), channel_);
-  auto committed = lifecycle.FindCommitted(wish.name);
-  if (!committed) return std::unexpected(committed.error());
-  facts_.committed = std::move(*committed);
+  GRAPEVINE_ASSIGN(facts_.committed, lifecycle.FindCommitted(wish.name));
   const std::int64_t sequence = facts_.committed ? facts_.committed->terms.sequence() : 0;
-  auto own_committed = facts_.committed ? lifecycle.FindApproved(wish.name, sequence) : std::nullopt;
-  if (!own_committed) return std::unexpected(own_committed.error());
-  facts_.own_committed = std::move(*own_committed);
-  auto own_next = lifecycle.FindApproved(wish.name, sequence + 1);
-  if (!own_next) return std::unexpected(own_next.error());
-  facts_.own_next = std::move(*own_next);
-  auto readiness = lifecycle.CheckReadiness(NextTerms(wish, facts_));
-  if (!readiness) return std::unexpected(readiness.error());
-  facts_.next = std::move(*readiness);
+  GRAPEVINE_ASSIGN(facts_.own_committed, facts_.committed ? lifecycle.FindApproved(wish.name, sequence) : std::nullopt);
+  GRAPEVINE_ASSIGN(facts_.own_next, lifecycle.FindApproved(wish.name, sequence + 1));
+  GRAPEVINE_ASSIGN(facts_.next, lifecycle.CheckReadiness(NextTerms(wish, facts_)));
   facts_.gap.clear();
   std::set<std::string> approvers;
   if (facts_.committed && ComparesCommitted(wish, facts_))
     approvers = ListPossibleApprovers({facts_.committed->approvals, {}, /*reports_mismatches=*/true});
-  if (auto found = FindOthersApprovals(wish.name, sequence, std::move(approvers), facts_.others_committed); !found)
-    return found;
+  GRAPEVINE_TRY(FindOthersApprovals(wish.name, sequence, std::move(approvers), facts_.others_committed));
   return FindOthersApprovals(wish.name, sequence + 1, ListPossibleApprovers(facts_.next), facts_.others_next);
 }
 
@@ -115,7 +105,7 @@ Result<void> Deployment::FindOthersApprovals(const std::string& name, std::int64
   if (wanted.empty()) return {};
   ApprovalSearch& search = searches_.try_emplace(sequence, channel_, name, sequence).first->second;
   const base::Handle notes = NoteWhileWaiting(waiter_.loop(), [&] { say_("Searching the blocks for approvals"); });
-  if (auto searched = search.Update(gateway(), wanted, scope_.search_limit); !searched) return searched;
+  GRAPEVINE_TRY(search.Update(gateway(), wanted, scope_.search_limit));
   if (!search.gap().empty()) facts_.gap = search.gap();
   found = search.approvals();
   std::erase_if(found, [&](const auto& approval) { return !wanted.contains(approval.first); });
@@ -149,14 +139,14 @@ Result<DeploymentPlan> Deployment::Replan(const DeploymentWish& wish, bool waits
     if (read) return PlanDeployment(wish, facts_);
     if (!waits || read.error().code != ErrorCode::kUnavailable) return std::unexpected(read.error());
     SayOnce("Waiting for the peer " + read.error().message);
-    if (auto paused = Pause(kWaitInterval); !paused) return std::unexpected(paused.error());
+    GRAPEVINE_TRY(Pause(kWaitInterval));
     Reconnect(peers_.front());
   }
 }
 
 Result<DeploymentWish> Deployment::Adopt(const DeploymentWish& wish) {
   for (const base::SteadyTime deadline = waiter_.loop().Now() + kDigestLimit;;) {
-    if (auto read = Refresh(wish); !read) return std::unexpected(read.error());
+    GRAPEVINE_TRY(Refresh(wish));
     auto adopted = AdoptDefinition(wish, facts_);
     if (adopted || waiter_.loop().Now() >= deadline || !Pause(kPollInterval)) return adopted;
   }
@@ -231,12 +221,10 @@ Result<DeploymentPlan> Deployment::Plan(const DeploymentWish& wish, const Deploy
     if (!installed) return base::Wrap(installed.error(), "{}", peer.client->profile().address);
     peer.has_package = std::ranges::count(*installed, wish.package_id) > 0;
   }
-  const auto adopted = Adopt(wish);
-  if (!adopted) return std::unexpected(adopted.error());
-  auto plan = adopted->terms ? Replan(*adopted, /*waits=*/false) : PlanDeployment(wish, facts_);
+  GRAPEVINE_ASSIGN(const auto& adopted, Adopt(wish));
+  auto plan = adopted.terms ? Replan(adopted, /*waits=*/false) : PlanDeployment(wish, facts_);
   if (!plan) return plan;
-  if (auto good = plan->is_committed || !plan->approves ? Result<void>() : CheckTerms(plan->terms); !good)
-    return std::unexpected(good.error());
+  GRAPEVINE_TRY(plan->is_committed || !plan->approves ? Result<void>() : CheckTerms(plan->terms));
   const std::vector<std::string> left_out = FindPeersLeftOut(*plan, wish.package_id);
   for (const std::string& line : left_out) (scope.is_only_named ? plan->notes : plan->changes).push_back(line);
   if (!left_out.empty() && !scope.is_only_named)
@@ -343,7 +331,7 @@ Result<void> Deployment::TakeStep(const DeploymentWish& wish, DeploymentPlan pla
     const auto failure = SubmitStep(plan, wish.package_id, failed);
     if (!failure) return {};
     failed.merge(FailedOrganizations(gateway().last_status()));
-    if (auto paused = Pause(kPollInterval); !paused) return paused;
+    GRAPEVINE_TRY(Pause(kPollInterval));
     auto next = Replan(wish, waits);
     if (!next) return std::unexpected(next.error().code == ErrorCode::kUnavailable ? failure->error : next.error());
     if (StageOf(*next) != StageOf(plan)) return {};
@@ -354,7 +342,7 @@ Result<void> Deployment::TakeStep(const DeploymentWish& wish, DeploymentPlan pla
 }
 
 Result<DeploymentPlan> Deployment::Run(const DeploymentWish& wish, const DeployedPackage& package, bool waits) {
-  if (auto installed = Install(package); !installed) return std::unexpected(installed.error());
+  GRAPEVINE_TRY(Install(package));
   for (;;) {
     auto plan = Replan(wish, waits);
     if (!plan) return plan;
@@ -367,8 +355,7 @@ Result<DeploymentPlan> Deployment::Run(const DeploymentWish& wish, const Deploye
       SayOnce(plan->missing.empty() ? plan->hold_reason
                                     : fmt::format("Waiting for the approval of {}", fmt::join(plan->missing, ", ")));
     }
-    const auto done = stage_ == Stage::kAwaitOthers ? Pause(kWaitInterval) : TakeStep(wish, std::move(*plan), waits);
-    if (!done) return std::unexpected(done.error());
+    GRAPEVINE_TRY(stage_ == Stage::kAwaitOthers ? Pause(kWaitInterval) : TakeStep(wish, std::move(*plan), waits));
   }
 }
 

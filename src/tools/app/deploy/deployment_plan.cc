@@ -388,9 +388,8 @@ void ListChanges(const DeploymentWish& wish, const LifecycleFacts& facts, Deploy
 Result<void> PlanNextSequence(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
   SortApprovals(facts.next.approvals, facts.msp_id, plan);
   plan.differing = FindDifferingApprovals(plan.terms, facts);
-  const auto with_other_code = ComparePackages(wish, facts.others_next, facts, plan);
-  if (!with_other_code) return std::unexpected(with_other_code.error());
-  DecideCommit(*with_other_code, facts, plan);
+  GRAPEVINE_ASSIGN(const auto& with_other_code, ComparePackages(wish, facts.others_next, facts, plan));
+  DecideCommit(with_other_code, facts, plan);
   if (!HaveEqualFields(plan.terms, ApplyWish(wish, facts, UnchangedTerms(wish, facts))))
     plan.notes.push_back(fmt::format("omitted options are as in the pending approval of {}", facts.msp_id));
   if (!plan.approves) return {};
@@ -462,17 +461,15 @@ Result<DeploymentWish> AdoptDefinition(DeploymentWish wish, const LifecycleFacts
 
 Result<DeploymentPlan> PlanDeployment(const DeploymentWish& wish, const LifecycleFacts& facts) {
   const ChaincodeTerms next = NextTerms(wish, facts);
-  const auto stays = StaysAtCommitted(wish, facts, next);
-  if (!stays) return std::unexpected(stays.error());
-  DeploymentPlan plan{.terms = *stays ? facts.committed->terms : next,
-                      .is_committed = *stays,
+  GRAPEVINE_ASSIGN(const auto& stays, StaysAtCommitted(wish, facts, next));
+  DeploymentPlan plan{.terms = stays ? facts.committed->terms : next,
+                      .is_committed = stays,
                       .installs_at = facts.peers_without_package};
-  const auto& own = *stays ? facts.own_committed : facts.own_next;
+  const auto& own = stays ? facts.own_committed : facts.own_next;
   plan.approves = !IsApprovalOf(own, wish.package_id, plan.terms);
   NoteUnknownOrganizations(facts, plan);
   NoteProjectDifferences(wish, facts, plan);
-  const auto planned = *stays ? PlanCommittedSequence(wish, facts, plan) : PlanNextSequence(wish, facts, plan);
-  if (!planned) return std::unexpected(planned.error());
+  GRAPEVINE_TRY(stays ? PlanCommittedSequence(wish, facts, plan) : PlanNextSequence(wish, facts, plan));
   return plan;
 }
 

@@ -79,15 +79,14 @@ Result<std::string> ListWithGo(const std::string& folder, const char* option, co
 }
 
 Result<void> ListGoProgramFiles(GoProgram& program) {
-  const auto listed = ListWithGo(program.folder, "-deps", R"({{if eq .Name "shim"}}shim
+  GRAPEVINE_ASSIGN(const auto& listed, ListWithGo(program.folder, "-deps", R"({{if eq .Name "shim"}}shim
 {{end}}{{with .Module}}{{if or .Main (and .Replace (not .Replace.Version))}}{{.GoMod}}
 {{range $.GoFiles}}{{$.Dir}}/{{.}}
 {{end}}{{range $.CgoFiles}}{{$.Dir}}/{{.}}
 {{end}}{{range $.EmbedFiles}}{{$.Dir}}/{{.}}
 {{end}}{{end}}{{end}})",
-                                 ".");
-  if (!listed) return std::unexpected(listed.error());
-  program.files = project::SplitAt(*listed, "\n");
+                                                  "."));
+  program.files = project::SplitAt(listed, "\n");
   program.has_shim = std::erase(program.files, "shim") > 0;
   return {};
 }
@@ -108,7 +107,7 @@ Result<GoProgram> ChooseGoProgram(const std::string& folder) {
   };
   prefer([&](const GoProgram& program) { return program.folder == folder; });
   for (GoProgram& program : programs) {
-    if (auto done = ListGoProgramFiles(program); !done) return std::unexpected(done.error());
+    GRAPEVINE_TRY(ListGoProgramFiles(program));
   }
   prefer([](const GoProgram& program) { return program.has_shim; });
   if (programs.size() == 1) return programs.front();
@@ -165,16 +164,15 @@ class FolderPacker {
 
  private:
   Result<void> PackGo() {
-    const auto program = ChooseGoProgram(folder_);
-    if (!program) return std::unexpected(program.error());
-    const fs::path module = program->module;
+    GRAPEVINE_ASSIGN(const auto& program, ChooseGoProgram(folder_));
+    const fs::path module = program.module;
     ChaincodeFiles project(module, module, "", scratch_);
     for (const char* name : {"vendor", "go.mod", "go.sum"}) project.Need(module / name);
-    for (const std::string& file : program->files) {
+    for (const std::string& file : program.files) {
       if (project::IsWithin(file, module.native())) project.Need(file);
       list_ += "needs " + file + "\n";
     }
-    package_.path = program->import_path;
+    package_.path = program.import_path;
     auto collected = Collect(project, GoModuleLayout(module, folder_));
     AddFolderEntries(package_.files);
     return collected;
@@ -226,7 +224,7 @@ class FolderPacker {
   // Runs the builder of `grapevine dev`, which leaves its findings in the output folder.
   Result<void> Build() {
     const std::string& output = package_.built.output;
-    if (auto written = WriteBuilder(output + "/builder"); !written) return written;
+    GRAPEVINE_TRY(WriteBuilder(output + "/builder"));
     base::Program compile{.path = "/usr/bin/env",
                           .arguments = {"GRAPEVINE_CLEAN_COPY=" + prefix_, "/bin/sh", output + "/builder/bin/compile",
                                         package_.clean_copy, output},
@@ -317,9 +315,8 @@ class FolderPacker {
 
 Result<FolderPackage> PackFolder(const std::string& folder, const std::string& scratch, Waiter& waiter,
                                  const std::function<void(const std::string& line)>& say) {
-  const auto language = FindSourceLanguage(folder);
-  if (!language) return std::unexpected(language.error());
-  return FolderPacker(folder, scratch, *language, waiter, say).Pack();
+  GRAPEVINE_ASSIGN(const auto& language, FindSourceLanguage(folder));
+  return FolderPacker(folder, scratch, language, waiter, say).Pack();
 }
 
 Result<void> ListFolderPackage(const std::string& folder, const std::string& output) {

@@ -26,8 +26,7 @@ base::Result<GitListing> GitListing::Open(const fs::path& work_tree, const fs::p
     return std::unexpected(top.error());
   }
   const fs::path empty = scratch / "repository";
-  if (auto made = git.Run({"init", "--quiet", "--template=", empty}, scratch); !made)
-    return std::unexpected(made.error());
+  GRAPEVINE_TRY(git.Run({"init", "--quiet", "--template=", empty}, scratch));
   if (top != work_tree.native() + "\n") git.empty_repository_ = empty / ".git";
   if (root != work_tree && git.Ignores(root)) {
     git.work_tree_ = root;
@@ -46,11 +45,10 @@ base::Result<std::map<fs::path, bool>> GitListing::List(const fs::path& folder) 
       option += c;
     }
   }
-  const auto output = Run(std::move(arguments), folder);
-  if (!output) return std::unexpected(output.error());
+  GRAPEVINE_ASSIGN(const auto& output, Run(std::move(arguments), folder));
   std::map<fs::path, bool> files;
   // An entry is a letter for its state, a space and the path.
-  for (std::string entry : project::SplitAt(*output, std::string_view("\0", 1))) {
+  for (std::string entry : project::SplitAt(output, std::string_view("\0", 1))) {
     if (entry.ends_with('/')) entry.pop_back();
     if (entry.size() > 2) files[folder / entry.substr(2)] = entry[0] != '?';
   }

@@ -43,12 +43,11 @@ bool HasBinaryPrivateKey(std::string_view content) {
 
 base::Result<bool> EntryHasPrivateKey(const chaincode::ReadContent& read) {
   for (std::string text;;) {
-    const auto part = read(kKeySearchBytes);
-    if (!part) return std::unexpected(part.error());
-    if (text.empty() && HasBinaryPrivateKey(*part)) return true;
-    text += *part;
+    GRAPEVINE_ASSIGN(const auto& part, read(kKeySearchBytes));
+    if (text.empty() && HasBinaryPrivateKey(part)) return true;
+    text += part;
     if (HasPemPrivateKey(text)) return true;
-    if (part->size() < kKeySearchBytes) return false;
+    if (part.size() < kKeySearchBytes) return false;
     text.erase(0, text.size() - kMaxKeyHeaderBytes - kMinKeyLine);  // A key may begin at the end of a part.
   }
 }
@@ -62,13 +61,11 @@ base::Result<std::set<std::string>> FindPackedKeys(const chaincode::Package& pac
     const std::string name = std::filesystem::path(entry.name).lexically_normal();
     const bool is_library = (is_go && name.contains("/vendor/")) || name.contains("/node_modules/");
     if (entry.kind != chaincode::ArchiveEntry::Kind::kFile || is_library || name == "connection.json") return {};
-    const auto found = EntryHasPrivateKey(read);
-    if (!found) return std::unexpected(found.error());
-    if (*found) keys.insert(name.starts_with("src/") ? name.substr(name.find('/') + 1) : name);
+    GRAPEVINE_ASSIGN(const auto& found, EntryHasPrivateKey(read));
+    if (found) keys.insert(name.starts_with("src/") ? name.substr(name.find('/') + 1) : name);
     return {};
   };
-  const auto searched = chaincode::ReadArchive(package.code, chaincode::kMaxUnpackedBytes, search);
-  if (!searched) return std::unexpected(searched.error());
+  GRAPEVINE_TRY(chaincode::ReadArchive(package.code, chaincode::kMaxUnpackedBytes, search));
   return keys;
 }
 

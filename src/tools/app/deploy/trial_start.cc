@@ -22,19 +22,18 @@ constexpr base::Duration kTrialStartLimit = std::chrono::minutes(5);
 // never accepted.
 base::Result<void> AwaitTrialDial(const DeployedPackage& package, const std::string& msp_id, Waiter& waiter,
                                   const SayLine& say) {
-  const auto listener = rpc::Listen("127.0.0.1:0");
-  if (!listener) return std::unexpected(listener.error());
+  GRAPEVINE_ASSIGN(const auto& listener, rpc::Listen("127.0.0.1:0"));
   const std::string& output = package.build->output;
   const nlohmann::json settings = {
-      {"chaincode_id", package.id}, {"mspid", msp_id}, {"peer_address", rpc::LocalAddress(*listener).ToString()}};
-  if (auto put = PutFile(output + "/chaincode.json", CompactJson(settings)); !put) return put;
-  if (auto put = PutFile(output + "/location", package.build->source + "\n" + output + "\n"); !put) return put;
+      {"chaincode_id", package.id}, {"mspid", msp_id}, {"peer_address", rpc::LocalAddress(listener).ToString()}};
+  GRAPEVINE_TRY(PutFile(output + "/chaincode.json", CompactJson(settings)));
+  GRAPEVINE_TRY(PutFile(output + "/location", package.build->source + "\n" + output + "\n"));
   base::Program run{.path = "/bin/sh", .arguments = {output + "/builder/bin/run", output, output}, .variables = {}};
   for (const auto& [variable, unused] : runtime::ReadProcessEnvironment()) {
     if (!variable.starts_with("CORE_") && !variable.starts_with("CHAINCODE_")) run.variables.push_back(variable);
   }
   bool has_dialled = false;
-  const auto watch = waiter.loop().Watch(listener->descriptor(), [&](base::IoReady) { has_dialled = true; });
+  const auto watch = waiter.loop().Watch(listener.descriptor(), [&](base::IoReady) { has_dialled = true; });
   watch->SetInterest(true, false);
   std::optional<base::Result<void>> ended;
   runtime::PosixProcesses processes(waiter.loop());

@@ -54,19 +54,17 @@ Result<void> ReadOrdererTls(const OrdererSettings& settings, runtime::OrdererOpt
                 "(ORDERER_GENERAL_TLS_ENABLED)");
   }
   if (!settings.tls) return {};
-  auto certificate = ReadPemSetting(settings.tls_certificate, "--tls-cert (ORDERER_GENERAL_TLS_CERTIFICATE)");
-  if (!certificate) return std::unexpected(certificate.error());
-  auto key = ReadPemSetting(settings.tls_key, "--tls-key (ORDERER_GENERAL_TLS_PRIVATEKEY)");
-  if (!key) return std::unexpected(key.error());
-  options.tls_certificate = std::move(*certificate);
-  options.tls_key = std::move(*key);
+  GRAPEVINE_ASSIGN(auto&& certificate,
+                   ReadPemSetting(settings.tls_certificate, "--tls-cert (ORDERER_GENERAL_TLS_CERTIFICATE)"));
+  GRAPEVINE_ASSIGN(auto&& key, ReadPemSetting(settings.tls_key, "--tls-key (ORDERER_GENERAL_TLS_PRIVATEKEY)"));
+  options.tls_certificate = std::move(certificate);
+  options.tls_key = std::move(key);
   if (!settings.admin_tls) return {};
   std::vector<std::string> paths = PathsIn(settings.admin_client_authorities);
   if (paths.empty()) paths.emplace_back();
   for (const std::string& path : paths) {
-    auto authority = ReadPemSetting(path, "--admin-client-cas (ORDERER_ADMIN_TLS_CLIENTROOTCAS)");
-    if (!authority) return std::unexpected(authority.error());
-    options.admin_client_authorities.push_back(std::move(*authority));
+    GRAPEVINE_ASSIGN(auto&& authority, ReadPemSetting(path, "--admin-client-cas (ORDERER_ADMIN_TLS_CLIENTROOTCAS)"));
+    options.admin_client_authorities.push_back(std::move(authority));
   }
   return {};
 }
@@ -116,13 +114,12 @@ Result<runtime::OrdererOptions> ReadOrdererOptions(const OrdererSettings& settin
   auto folder = encoding::DecodeFolder(runtime::ReadMspFolder(settings.msp_folder));
   if (!folder) return base::Wrap(folder.error(), "--msp (ORDERER_GENERAL_LOCALMSPDIR)");
   options.msp = std::move(*folder);
-  if (const auto read = ReadOrdererTls(settings, options); !read) return std::unexpected(read.error());
+  GRAPEVINE_TRY(ReadOrdererTls(settings, options));
   return options;
 }
 
 Result<void> RunOrderer(const OrdererSettings& settings, const std::string& version, std::ostream& out) {
-  auto options = ReadOrdererOptions(settings);
-  if (!options) return std::unexpected(options.error());
+  GRAPEVINE_ASSIGN(auto&& options, ReadOrdererOptions(settings));
   const runtime::ProcessEnvironment variables = runtime::ReadProcessEnvironment();
   auto spec = runtime::ParseLogSpec(runtime::ReadVariable(variables, "FABRIC_LOGGING_SPEC"));
   if (!spec) return base::Wrap(spec.error(), "FABRIC_LOGGING_SPEC");
@@ -138,7 +135,7 @@ Result<void> RunOrderer(const OrdererSettings& settings, const std::string& vers
   const runtime::SignalWatch interrupt(loop, SIGINT, [&] { loop.Stop(); });
   runtime::WorkerPool workers(loop, kOrderingWorkers);
   const auto orderer =
-      runtime::Orderer::Open({.loop = loop, .workers = workers, .files = files, .log = log}, std::move(*options));
+      runtime::Orderer::Open({.loop = loop, .workers = workers, .files = files, .log = log}, std::move(options));
   if (!orderer) return std::unexpected(orderer.error());
   base::Result<std::unique_ptr<runtime::OperationsServer>> operations;
   if (!settings.operations_address.empty()) {

@@ -46,11 +46,10 @@ Result<std::string> FetchBlock(PeerSession& session, ClientConnection& source, c
   orderer::SeekInfo seek;
   *seek.mutable_start() = *seek.mutable_stop() = position;
   if (session.flags().Bool("bestEffort")) seek.set_error_response(orderer::SeekInfo::BEST_EFFORT);
-  auto request = session.user().MakeEnvelope(common::DELIVER_SEEK_INFO, session.channel(), seek.SerializeAsString(),
-                                             source.certificate_hash());
-  if (!request) return request;
+  GRAPEVINE_ASSIGN(auto&& request, session.user().MakeEnvelope(common::DELIVER_SEEK_INFO, session.channel(),
+                                                               seek.SerializeAsString(), source.certificate_hash()));
   ClientStream stream(source, NamesOneOrderer(session) ? methods::kOrdererDeliver : methods::kDeliver,
-                      std::move(*request));
+                      std::move(request));
   const auto answer = stream.Next(limit);
   if (!answer) return base::Wrap(answer.error(), "error receiving");
   for (wire::FieldReader fields(*answer); fields.Next();) {
@@ -89,10 +88,9 @@ Result<void> RunFetch(PeerSession& session) {
   LogInitialized(session);
   auto block = FetchBlock(session, **source, position);
   if (block && target == "config") {
-    const auto number = msp::LastConfigIndex(*msp::ParseBlock(*block));
-    if (!number) return std::unexpected(number.error());
-    session.log().Info("channelCmd", "fetch", fmt::format("Retrieving last config block: {}", *number));
-    block = FetchBlock(session, **source, BlockAt(*number));
+    GRAPEVINE_ASSIGN(const auto& number, msp::LastConfigIndex(*msp::ParseBlock(*block)));
+    session.log().Info("channelCmd", "fetch", fmt::format("Retrieving last config block: {}", number));
+    block = FetchBlock(session, **source, BlockAt(number));
   }
   if (!block) return std::unexpected(block.error());
   return WriteUserFile(arguments.size() == 2 ? arguments.back() : fmt::format("{}_{}.block", session.channel(), target),
@@ -122,32 +120,28 @@ Result<std::string> SignUpdateFile(const PeerSession& session) {
   if (!update.ParseFromString(payload.data())) return invalid("Bad config update env");
   common::ConfigSignature& added = *update.add_signatures();
   added.set_signature_header(session.user().MakeSignatureHeader().SerializeAsString());
-  auto signature = session.user().Sign(added.signature_header() + update.config_update());
-  if (!signature) return signature;
-  added.set_signature(std::move(*signature));
+  GRAPEVINE_ASSIGN(auto&& signature, session.user().Sign(added.signature_header() + update.config_update()));
+  added.set_signature(std::move(signature));
   return session.user().MakeEnvelope(common::CONFIG_UPDATE, header.channel_id(), update.SerializeAsString(), {});
 }
 
 Result<void> RunSignConfigTx(PeerSession& session) {
   LogInitialized(session);
-  const auto envelope = SignUpdateFile(session);
-  if (!envelope) return std::unexpected(envelope.error());
-  return WriteUserFile(session.flags().String("file"), *envelope, kUpdateFileMode);
+  GRAPEVINE_ASSIGN(const auto& envelope, SignUpdateFile(session));
+  return WriteUserFile(session.flags().String("file"), envelope, kUpdateFileMode);
 }
 
 Result<void> SendUpdateFile(PeerSession& session) {
   LogInitialized(session);
-  const auto envelope = SignUpdateFile(session);
-  if (!envelope) return std::unexpected(envelope.error());
-  const auto orderers = Orderers::Connect(session);
-  if (!orderers) return std::unexpected(orderers.error());
+  GRAPEVINE_ASSIGN(const auto& envelope, SignUpdateFile(session));
+  GRAPEVINE_ASSIGN(const auto& orderers, Orderers::Connect(session));
   const std::string advice = UnknownUpdateAdvice(session.channel());
   const InterruptNotice notice(advice);
-  return orderers->Broadcast(*envelope, advice);
+  return orderers.Broadcast(envelope, advice);
 }
 
 Result<void> RunUpdate(PeerSession& session) {
-  if (auto sent = SendUpdateFile(session); !sent) return sent;
+  GRAPEVINE_TRY(SendUpdateFile(session));
   session.log().Info("channelCmd", "update", "Successfully submitted channel update");
   return {};
 }
@@ -175,7 +169,7 @@ Result<void> RunCreate(PeerSession& session) {
   if (!NamesOneOrderer(session)) {
     return Fail(ErrorCode::kInvalid, "ordering service endpoint {} is not valid or missing", address);
   }
-  if (auto sent = SendUpdateFile(session); !sent) return sent;
+  GRAPEVINE_TRY(SendUpdateFile(session));
   const std::string advice = fmt::format(
       "The orderer has accepted the request, so the channel may exist. Get its first block with `peer channel fetch 0 "
       "-c {}` and the same flags for the orderer",

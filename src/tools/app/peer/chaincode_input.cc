@@ -42,7 +42,7 @@ const char* RemedyOfSyntaxError(std::string_view message) {
 
 // Null counts as an empty object, as in Go. The error leaves the text out, since it may be private.
 Result<ordered_json> ParseInputObject(const std::string& text) try {
-  if (auto encoded = CheckInputEncoding(text); !encoded) return std::unexpected(encoded.error());
+  GRAPEVINE_TRY(CheckInputEncoding(text));
   ordered_json parsed = ParseUserJson(text);
   if (parsed.is_null()) return ordered_json::object();
   if (!parsed.is_object()) return Fail(ErrorCode::kInvalid, "it is not a JSON object");

@@ -19,9 +19,7 @@ base::Result<void> ClientStream::Flush(base::Duration limit) {
 }
 
 base::Result<std::string> ClientStream::Next(base::Duration limit) {
-  if (auto waited = waiter_.Until([&] { return message_ || end_; }, limit, "an answer"); !waited) {
-    return std::unexpected(waited.error());
-  }
+  GRAPEVINE_TRY(waiter_.Until([&] { return message_ || end_; }, limit, "an answer"));
   if (!message_) return base::Fail(base::ErrorCode::kUnavailable, "{}", end_->ok() ? "EOF" : GoText(*end_));
   if (!end_) stream_->Read(1);
   return *std::exchange(message_, std::nullopt);

@@ -54,13 +54,12 @@ base::Result<ProfilePeers> ReadConnectionProfile(std::string text, const std::st
                                                  const std::string& target) try {
   text = encoding::DecodeText(std::move(text));
   const YAML::Node root = base::LoadYaml(text).root;
-  auto names = EndorsingPeersOf(root, channel);
-  if (!names) return std::unexpected(names.error());
-  if (names->empty() && !target.empty()) names->push_back(target);
+  GRAPEVINE_ASSIGN(auto&& names, EndorsingPeersOf(root, channel));
+  if (names.empty() && !target.empty()) names.push_back(target);
   const YAML::Node all = ProfileMember(root, "peers");
   ProfilePeers peers;
   for (const auto& member : all.IsMap() ? all : YAML::Node()) peers.addresses.push_back(AddressOfPeer(member.second));
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     const YAML::Node peer = ProfileMember(all, name);
     std::string address = AddressOfPeer(peer);
     if (address.empty()) {

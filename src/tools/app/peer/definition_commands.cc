@@ -44,9 +44,8 @@ Result<ChaincodeTerms> TermsOfFlags(const ParsedCommand& flags) {
   terms.set_endorsement_plugin(flags.String("endorsement-plugin"));
   terms.set_validation_plugin(flags.String("validation-plugin"));
   terms.set_init_required(flags.Bool("init-required"));
-  auto policy = PolicyOfFlags(flags);
-  if (!policy) return std::unexpected(policy.error());
-  terms.set_validation_parameter(std::move(*policy));
+  GRAPEVINE_ASSIGN(auto&& policy, PolicyOfFlags(flags));
+  terms.set_validation_parameter(std::move(policy));
   if (const std::string path = flags.String("collections-config"); !path.empty()) {
     const auto text = ReadUserFile(path);
     auto collections = text ? ParseCollections(*text) : text;
@@ -57,29 +56,25 @@ Result<ChaincodeTerms> TermsOfFlags(const ParsedCommand& flags) {
 }
 
 Result<void> SubmitDefinition(PeerSession& session, const char* function, std::string argument) {
-  const auto endorsers = Endorsers::Connect(session, Endorsers::Count::kSeveral);
-  if (!endorsers) return std::unexpected(endorsers.error());
-  const auto orderers = Orderers::Connect(session, *endorsers, "cli.lifecycle.chaincode");
-  if (!orderers) return std::unexpected(orderers.error());
-  const auto endorsed = endorsers->Propose(LifecycleRequest(session.channel(), function, std::move(argument)));
+  GRAPEVINE_ASSIGN(const auto& endorsers, Endorsers::Connect(session, Endorsers::Count::kSeveral));
+  GRAPEVINE_ASSIGN(const auto& orderers, Orderers::Connect(session, endorsers, "cli.lifecycle.chaincode"));
+  const auto endorsed = endorsers.Propose(LifecycleRequest(session.channel(), function, std::move(argument)));
   if (!endorsed) return base::Wrap(endorsed.error(), "failed to endorse proposal");
   if (const protos::Response& first = endorsed->responses.front().response(); first.status() != common::SUCCESS) {
     return Fail(ErrorCode::kInvalid, "proposal failed with status: {} - {}", first.status(), first.message());
   }
-  return SubmitEndorsed(session, *endorsed, *endorsers, *orderers);
+  return SubmitEndorsed(session, *endorsed, endorsers, orderers);
 }
 
 Result<void> RunApprove(PeerSession& session) {
-  const auto terms = TermsOfFlags(session.flags());
-  if (!terms) return std::unexpected(terms.error());
+  GRAPEVINE_ASSIGN(const auto& terms, TermsOfFlags(session.flags()));
   return SubmitDefinition(session, "ApproveChaincodeDefinitionForMyOrg",
-                          ApprovalArgument(*terms, session.flags().String("package-id")));
+                          ApprovalArgument(terms, session.flags().String("package-id")));
 }
 
 Result<void> RunCommit(PeerSession& session) {
-  const auto terms = TermsOfFlags(session.flags());
-  if (!terms) return std::unexpected(terms.error());
-  return SubmitDefinition(session, "CommitChaincodeDefinition", terms->SerializeAsString());
+  GRAPEVINE_ASSIGN(const auto& terms, TermsOfFlags(session.flags()));
+  return SubmitDefinition(session, "CommitChaincodeDefinition", terms.SerializeAsString());
 }
 
 template <typename Answer>
@@ -100,17 +95,16 @@ void ExplainMismatches(::lifecycle::CheckCommitReadinessResult& readiness) {
 }
 
 Result<void> RunCheckCommitReadiness(PeerSession& session) {
-  const auto terms = TermsOfFlags(session.flags());
-  if (!terms) return std::unexpected(terms.error());
-  auto readiness = AskLifecycle<::lifecycle::CheckCommitReadinessResult>(session, "CheckCommitReadiness",
-                                                                         terms->SerializeAsString());
+  GRAPEVINE_ASSIGN(const auto& terms, TermsOfFlags(session.flags()));
+  auto readiness =
+      AskLifecycle<::lifecycle::CheckCommitReadinessResult>(session, "CheckCommitReadiness", terms.SerializeAsString());
   if (readiness && !session.flags().Bool("inspect")) readiness->clear_mismatches();
   if (readiness && session.wants_json()) ExplainMismatches(*readiness);
   return PrintAnswer(session, readiness, [&](const auto& answer) {
     std::string text = fmt::format(
         "Chaincode definition for chaincode '{}', version '{}', sequence '{}' on channel '{}' approval status by "
         "org:\n",
-        terms->name(), terms->version(), terms->sequence(), session.channel());
+        terms.name(), terms.version(), terms.sequence(), session.channel());
     for (const auto& [organization, has_approved] : SortedApprovals(answer)) {
       text += fmt::format("{}: {}", organization, has_approved);
       const auto found = answer.mismatches().find(organization);

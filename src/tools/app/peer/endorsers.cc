@@ -38,9 +38,9 @@ Result<std::vector<PeerTarget>> ChooseEndorsers(const PeerSession& session, bool
   if (path.empty()) return EndorsersOfFlags(session);
   auto text = ReadUserFile(path);
   if (!text) return base::Wrap(text.error(), "error reading connection profile");
-  auto profile = ReadConnectionProfile(std::move(*text), session.channel(), session.flags().String("targetPeer"));
-  if (!profile) return std::unexpected(profile.error());
-  if (!profile->chosen.empty()) return std::move(profile->chosen);
+  GRAPEVINE_ASSIGN(auto&& profile,
+                   ReadConnectionProfile(std::move(*text), session.channel(), session.flags().String("targetPeer")));
+  if (!profile.chosen.empty()) return std::move(profile.chosen);
   if (session.channel().empty()) {
     return Fail(ErrorCode::kInvalid,
                 "--targetPeer must be specified for channel-less operation using connection profile");
@@ -52,7 +52,7 @@ Result<std::vector<PeerTarget>> ChooseEndorsers(const PeerSession& session, bool
   auto targets = EndorsersOfFlags(session);
   if (!targets || !has_transient_data) return targets;
   for (const PeerTarget& target : *targets) {
-    if (profile->Names(session.AddressOf(target))) continue;
+    if (profile.Names(session.AddressOf(target))) continue;
     return Fail(ErrorCode::kInvalid,
                 "'{}' lists no peer for channel {} and none at {}, so the transient data is not sent there; add the "
                 "channel's peers to the profile, or leave --connectionProfile out",
@@ -90,9 +90,7 @@ Result<Endorsers> Endorsers::Connect(PeerSession& session, Count count, bool has
 
 Result<Endorsed> Endorsers::ProposeTo(std::size_t count, const ChaincodeRequest& request) const {
   Endorsed endorsed;
-  auto id = session_->user().MakeProposal(request, {}, endorsed.proposal);
-  if (!id) return std::unexpected(id.error());
-  endorsed.transaction_id = std::move(*id);
+  GRAPEVINE_ASSIGN(endorsed.transaction_id, session_->user().MakeProposal(request, {}, endorsed.proposal));
   const base::Bytes proposal(endorsed.proposal.SerializeAsString());
   std::vector<base::UnaryResult> results(count);
   std::size_t answered = 0;
@@ -105,8 +103,7 @@ Result<Endorsed> Endorsers::ProposeTo(std::size_t count, const ChaincodeRequest&
         }));
   }
   // An installation takes as long as its build. Keepalive ends the wait for a peer that is gone.
-  const auto waited = session_->waiter().Until([&] { return answered == count; }, Waiter::kForever, "the peers");
-  if (!waited) return std::unexpected(waited.error());
+  GRAPEVINE_TRY(session_->waiter().Until([&] { return answered == count; }, Waiter::kForever, "the peers"));
   for (std::size_t i = 0; i < count; ++i) {
     if (!results[i].status.ok()) return Fail(ErrorCode::kUnavailable, "{}", GoText(results[i].status));
     if (!endorsed.responses.emplace_back().ParseFromString(results[i].response.ToString())) {
@@ -127,9 +124,8 @@ Result<protos::Response> Endorsers::Ask(const ChaincodeRequest& request, std::st
 }
 
 Result<protos::Response> AskOnePeer(PeerSession& session, const ChaincodeRequest& request, std::string_view refusal) {
-  const auto peer = Endorsers::Connect(session, Endorsers::Count::kOne);
-  if (!peer) return std::unexpected(peer.error());
-  return peer->Ask(request, refusal);
+  GRAPEVINE_ASSIGN(const auto& peer, Endorsers::Connect(session, Endorsers::Count::kOne));
+  return peer.Ask(request, refusal);
 }
 
 }  // namespace grapevine::app

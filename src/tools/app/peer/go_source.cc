@@ -18,33 +18,29 @@ namespace {
 
 // Returns the packages that `go list -json` describes, the named one last.
 Result<std::vector<nlohmann::json>> ListGoPackages(const ToolCall& call) {
-  const auto output = RunGo(call);
-  if (!output) return std::unexpected(output.error());
+  GRAPEVINE_ASSIGN(const auto& output, RunGo(call));
   std::vector<nlohmann::json> packages;
-  std::istringstream stream(*output);
+  std::istringstream stream(output);
   while (!(stream >> std::ws).eof()) stream >> packages.emplace_back();
   if (packages.empty()) return Fail(ErrorCode::kNotFound, "'go list' finds no package '{}'", call.arguments.back());
   return packages;
 }
 
 Result<ChaincodeSource> CollectGoModule(const std::string& folder) {
-  const auto listed = ListGoPackages({{"list", "-json", "."}, folder, {{"GO111MODULE", "on"}}});
-  if (!listed) return std::unexpected(listed.error());
-  const nlohmann::json& package = listed->back();
+  GRAPEVINE_ASSIGN(const auto& listed, ListGoPackages({{"list", "-json", "."}, folder, {{"GO111MODULE", "on"}}}));
+  const nlohmann::json& package = listed.back();
   ChaincodeSource source{.path = package.at("ImportPath"), .files = {}};
-  const auto added = AddSourceFiles(
+  GRAPEVINE_TRY(AddSourceFiles(
       GoModuleLayout(package.at("Module").at("Dir").get<std::string>(), package.at("Dir").get<std::string>()),
-      source.files);
-  if (!added) return std::unexpected(added.error());
+      source.files));
   return source;
 }
 
 Result<void> AddGoFiles(const nlohmann::json& package, PackedFiles& files) {
   for (const char* kind : {"GoFiles", "CgoFiles", "CFiles", "HFiles", "SFiles", "IgnoredGoFiles", "EmbedFiles"}) {
     for (const std::string& name : package.value(kind, std::vector<std::string>())) {
-      auto content = ReadUserFile(package.at("Dir").get<std::string>() + "/" + name);
-      if (!content) return std::unexpected(content.error());
-      files[fmt::format("src/{}/{}", package.at("ImportPath").get<std::string>(), name)] = std::move(*content);
+      GRAPEVINE_ASSIGN(auto&& content, ReadUserFile(package.at("Dir").get<std::string>() + "/" + name));
+      files[fmt::format("src/{}/{}", package.at("ImportPath").get<std::string>(), name)] = std::move(content);
     }
   }
   return {};
@@ -60,32 +56,29 @@ Result<ChaincodeSource> CollectGoPath(const std::string& path) {
     if (!listed) return std::unexpected(listed.error());
     for (const nlohmann::json& package : *listed) {
       if (package.value("Goroot", false)) continue;
-      if (auto added = AddGoFiles(package, source.files); !added) return std::unexpected(added.error());
+      GRAPEVINE_TRY(AddGoFiles(package, source.files));
     }
     folder = listed->back().at("Dir");
   }
-  const auto added = AddSourceFiles(
+  GRAPEVINE_TRY(AddSourceFiles(
       {folder, folder + "/META-INF", (std::filesystem::path("src") / path / "").lexically_normal(),
        [](const std::string& name, bool is_folder) { return is_folder || name == "go.mod" || name == "go.sum"; }},
-      source.files);
-  if (!added) return std::unexpected(added.error());
+      source.files));
   return source;
 }
 
 Result<bool> IsInGoModule(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_directory(path, error)) return false;
-  const auto file = RunGo({{"env", "GOMOD"}, path, {{"GO111MODULE", "on"}}});
-  if (!file) return std::unexpected(file.error());
-  return std::filesystem::is_regular_file(base::Trim(*file), error);
+  GRAPEVINE_ASSIGN(const auto& file, RunGo({{"env", "GOMOD"}, path, {{"GO111MODULE", "on"}}}));
+  return std::filesystem::is_regular_file(base::Trim(file), error);
 }
 
 }  // namespace
 
 Result<ChaincodeSource> CollectGoSource(const std::string& path) try {
-  const auto is_module = IsInGoModule(path);
-  if (!is_module) return std::unexpected(is_module.error());
-  auto source = *is_module ? CollectGoModule(path) : CollectGoPath(path);
+  GRAPEVINE_ASSIGN(const auto& is_module, IsInGoModule(path));
+  auto source = is_module ? CollectGoModule(path) : CollectGoPath(path);
   if (!source) return source;
   AddFolderEntries(source->files);
   return source;

@@ -20,14 +20,12 @@ namespace {
 
 Result<ChaincodeRequest> RequestOfFlags(const PeerSession& session) {
   constexpr std::int32_t kGolang = 1;  // Fabric's command line says so of every chaincode
-  auto arguments = ParseChaincodeArguments(session.flags().String("ctor"));
-  if (!arguments) return std::unexpected(arguments.error());
-  auto transient = ParseTransientMap(session.flags().String("transient"));
-  if (!transient) return std::unexpected(transient.error());
+  GRAPEVINE_ASSIGN(auto&& arguments, ParseChaincodeArguments(session.flags().String("ctor")));
+  GRAPEVINE_ASSIGN(auto&& transient, ParseTransientMap(session.flags().String("transient")));
   return ChaincodeRequest{.channel = session.channel(),
                           .chaincode = session.flags().String("name"),
-                          .arguments = std::move(*arguments),
-                          .transient = std::move(*transient),
+                          .arguments = std::move(arguments),
+                          .transient = std::move(transient),
                           .is_init = session.flags().Bool("isInit"),
                           .type = kGolang};
 }
@@ -44,20 +42,17 @@ Result<Endorsed> EndorseRequest(const PeerSession& session, const Endorsers& end
 }
 
 Result<void> RunInvoke(PeerSession& session) {
-  const auto request = RequestOfFlags(session);
-  if (!request) return std::unexpected(request.error());
-  const auto endorsers = Endorsers::Connect(session, Endorsers::Count::kSeveral, !request->transient.empty());
-  if (!endorsers) return std::unexpected(endorsers.error());
-  const auto orderers = Orderers::Connect(session, *endorsers, "chaincodeCmd");
-  if (!orderers) return std::unexpected(orderers.error());
-  const auto endorsed = EndorseRequest(session, *endorsers, *request);
-  if (!endorsed) return std::unexpected(endorsed.error());
-  if (auto submitted = SubmitEndorsed(session, *endorsed, *endorsers, *orderers); !submitted) return submitted;
+  GRAPEVINE_ASSIGN(const auto& request, RequestOfFlags(session));
+  GRAPEVINE_ASSIGN(const auto& endorsers,
+                   Endorsers::Connect(session, Endorsers::Count::kSeveral, !request.transient.empty()));
+  GRAPEVINE_ASSIGN(const auto& orderers, Orderers::Connect(session, endorsers, "chaincodeCmd"));
+  GRAPEVINE_ASSIGN(const auto& endorsed, EndorseRequest(session, endorsers, request));
+  GRAPEVINE_TRY(SubmitEndorsed(session, endorsed, endorsers, orderers));
   protos::ProposalResponsePayload payload;
   protos::ChaincodeAction action;
-  if (!payload.ParseFromString(endorsed->responses.front().payload()) || !action.ParseFromString(payload.extension())) {
+  if (!payload.ParseFromString(endorsed.responses.front().payload()) || !action.ParseFromString(payload.extension())) {
     return Fail(ErrorCode::kInvalid, "transaction {} is submitted, but its result cannot be read",
-                endorsed->transaction_id);
+                endorsed.transaction_id);
   }
   session.log().Info("chaincodeCmd", "chaincodeInvokeOrQuery",
                      "Chaincode invoke successful. result: " + GoText(action.response()));
@@ -68,13 +63,11 @@ Result<void> RunQuery(PeerSession& session) {
   const bool is_raw = session.flags().Bool("raw");
   const bool is_hex = session.flags().Bool("hex");
   if (is_raw && is_hex) return Fail(ErrorCode::kInvalid, "options --raw (-r) and --hex (-x) are not compatible");
-  const auto request = RequestOfFlags(session);
-  if (!request) return std::unexpected(request.error());
-  const auto endorsers = Endorsers::Connect(session, Endorsers::Count::kOne, !request->transient.empty());
-  if (!endorsers) return std::unexpected(endorsers.error());
-  const auto endorsed = EndorseRequest(session, *endorsers, *request);
-  if (!endorsed) return std::unexpected(endorsed.error());
-  const std::string& payload = endorsed->responses.front().response().payload();
+  GRAPEVINE_ASSIGN(const auto& request, RequestOfFlags(session));
+  GRAPEVINE_ASSIGN(const auto& endorsers,
+                   Endorsers::Connect(session, Endorsers::Count::kOne, !request.transient.empty()));
+  GRAPEVINE_ASSIGN(const auto& endorsed, EndorseRequest(session, endorsers, request));
+  const std::string& payload = endorsed.responses.front().response().payload();
   const std::span bytes(reinterpret_cast<const unsigned char*>(payload.data()), payload.size());
   if (is_raw) {
     fmt::print(session.out(), "[{}]\n", fmt::join(bytes, " "));

@@ -21,12 +21,11 @@ constexpr std::string_view kBadResponse = "received bad response, status {}: {}"
 
 Result<std::string> AskSystemChaincode(PeerSession& session, const char* chaincode, std::vector<std::string> arguments,
                                        std::string_view refusal) {
-  const auto peer = Endorsers::Connect(session, Endorsers::Count::kOne);
-  if (!peer) return std::unexpected(peer.error());
+  GRAPEVINE_ASSIGN(const auto& peer, Endorsers::Connect(session, Endorsers::Count::kOne));
   session.log().Info("channelCmd", "InitCmdFactory", "Endorser and orderer connections initialized");
-  const auto answer = peer->Ask({.channel = {}, .chaincode = chaincode, .arguments = std::move(arguments)}, refusal);
-  if (!answer) return std::unexpected(answer.error());
-  return answer->payload();
+  GRAPEVINE_ASSIGN(const auto& answer,
+                   peer.Ask({.channel = {}, .chaincode = chaincode, .arguments = std::move(arguments)}, refusal));
+  return answer.payload();
 }
 
 Result<void> RefuseArguments(const PeerSession& session) {
@@ -35,9 +34,8 @@ Result<void> RefuseArguments(const PeerSession& session) {
 }
 
 Result<void> ProposeJoin(PeerSession& session, const char* function, std::string argument) {
-  const auto joined = AskSystemChaincode(session, "cscc", {function, std::move(argument)},
-                                         "proposal failed (err: bad proposal response {}: {})");
-  if (!joined) return std::unexpected(joined.error());
+  GRAPEVINE_TRY(AskSystemChaincode(session, "cscc", {function, std::move(argument)},
+                                   "proposal failed (err: bad proposal response {}: {})"));
   session.log().Info("channelCmd", "executeJoin", "Successfully submitted proposal to join channel");
   return {};
 }
@@ -49,8 +47,7 @@ Result<void> RunJoin(PeerSession& session) {
 }
 
 Result<void> RunJoinBySnapshot(PeerSession& session) {
-  auto joined = ProposeJoin(session, "JoinChainBySnapshot", session.flags().String("snapshotpath"));
-  if (!joined) return joined;
+  GRAPEVINE_TRY(ProposeJoin(session, "JoinChainBySnapshot", session.flags().String("snapshotpath")));
   session.log().Info(
       "channelCmd", "joinBySnapshot",
       R"(The joinbysnapshot operation is in progress. Use "peer channel joinbysnapshotstatus" to check the status.)");
@@ -58,14 +55,13 @@ Result<void> RunJoinBySnapshot(PeerSession& session) {
 }
 
 Result<void> RunJoinBySnapshotStatus(PeerSession& session) {
-  if (auto refused = RefuseArguments(session); !refused) return refused;
-  const auto status = AskSystemChaincode(session, "cscc", {"JoinBySnapshotStatus"}, kBadResponse);
-  if (!status) return std::unexpected(status.error());
+  GRAPEVINE_TRY(RefuseArguments(session));
+  GRAPEVINE_ASSIGN(const auto& status, AskSystemChaincode(session, "cscc", {"JoinBySnapshotStatus"}, kBadResponse));
   constexpr std::uint32_t kInProgress = 1;  // of protos.JoinBySnapshotStatus
   constexpr std::uint32_t kFolder = 2;
   bool is_joining = false;
   std::string_view folder;
-  for (wire::FieldReader fields(*status); fields.Next();) {
+  for (wire::FieldReader fields(status); fields.Next();) {
     if (fields.field().IsVarint(kInProgress)) is_joining = fields.field().integer != 0;
     if (fields.field().IsBytes(kFolder)) folder = fields.field().bytes;
   }
@@ -78,21 +74,21 @@ Result<void> RunJoinBySnapshotStatus(PeerSession& session) {
 }
 
 Result<void> RunChannelList(PeerSession& session) {
-  if (auto refused = RefuseArguments(session); !refused) return refused;
-  const auto answer = AskSystemChaincode(session, "cscc", {"GetChannels"}, "Received bad response, status {}: {}");
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_TRY(RefuseArguments(session));
+  GRAPEVINE_ASSIGN(const auto& answer,
+                   AskSystemChaincode(session, "cscc", {"GetChannels"}, "Received bad response, status {}: {}"));
   protos::ChannelQueryResponse joined;
-  if (!joined.ParseFromString(*answer)) return base::Fail(base::ErrorCode::kInvalid, "the peer's list cannot be read");
+  if (!joined.ParseFromString(answer)) return base::Fail(base::ErrorCode::kInvalid, "the peer's list cannot be read");
   session.out() << "Channels peers has joined: \n";
   for (const protos::ChannelInfo& channel : joined.channels()) session.out() << channel.channel_id() << '\n';
   return {};
 }
 
 Result<void> RunGetInfo(PeerSession& session) {
-  const auto answer = AskSystemChaincode(session, "qscc", {"GetChainInfo", session.channel()}, kBadResponse);
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_ASSIGN(const auto& answer,
+                   AskSystemChaincode(session, "qscc", {"GetChainInfo", session.channel()}, kBadResponse));
   auto info = nlohmann::ordered_json::object();
-  for (wire::FieldReader fields(*answer); fields.Next();) {  // common.BlockchainInfo
+  for (wire::FieldReader fields(answer); fields.Next();) {  // common.BlockchainInfo
     const wire::Field& field = fields.field();
     if (field.IsVarint(1)) info["height"] = field.integer;
     if (field.IsBytes(2)) info["currentBlockHash"] = base::EncodePaddedBase64(field.bytes);

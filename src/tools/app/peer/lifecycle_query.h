@@ -17,10 +17,9 @@ namespace grapevine::app {
 template <typename Answer>
 base::Result<Answer> AskLifecycle(PeerSession& session, const char* function, std::string argument,
                                   std::string_view refusal = "query failed with status: {} - {}") {
-  const auto response =
-      AskOnePeer(session, LifecycleRequest(session.channel(), function, std::move(argument)), refusal);
-  if (!response) return std::unexpected(response.error());
-  return ReadLifecycleAnswer<Answer>(function, response->payload());
+  GRAPEVINE_ASSIGN(const auto& response,
+                   AskOnePeer(session, LifecycleRequest(session.channel(), function, std::move(argument)), refusal));
+  return ReadLifecycleAnswer<Answer>(function, response.payload());
 }
 
 // Prints an answer as JSON if --output asks for it, and else the text that `describe` returns.

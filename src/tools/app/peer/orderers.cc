@@ -43,10 +43,9 @@ std::string FirstOrdererOf(const common::ConfigGroup& channel) {
 // Only kInvalid proves that the orderer has dropped the envelope. It may order one that it has answered with
 // SERVICE_UNAVAILABLE, as after a timeout on the way to its leader.
 Result<void> ReadAcknowledgement(ClientStream& stream) {
-  const auto answer = stream.Next(Waiter::kForever);
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_ASSIGN(const auto& answer, stream.Next(Waiter::kForever));
   orderer::BroadcastResponse response;
-  if (!response.ParseFromString(*answer)) return Fail(ErrorCode::kUnavailable, "the orderer's answer cannot be read");
+  if (!response.ParseFromString(answer)) return Fail(ErrorCode::kUnavailable, "the orderer's answer cannot be read");
   if (response.status() == common::SUCCESS) return {};
   const bool is_final = response.status() >= common::BAD_REQUEST && response.status() < common::INTERNAL_SERVER_ERROR;
   return Fail(is_final ? ErrorCode::kInvalid : ErrorCode::kUnavailable, "got unexpected status: {} -- {}",

@@ -39,12 +39,12 @@ Result<void> RunPackage(PeerSession& session) {
   if (!code) return base::Wrap(code.error(), "error getting chaincode bytes");
   const nlohmann::ordered_json metadata = {
       {"path", source->path}, {"type", language}, {"label", session.flags().String("label")}};
-  const auto package = PackArchive({{"metadata.json", GoJson(metadata, false)}, {"code.tar.gz", std::move(*code)}});
-  if (!package) return std::unexpected(package.error());
+  GRAPEVINE_ASSIGN(const auto& package,
+                   PackArchive({{"metadata.json", GoJson(metadata, false)}, {"code.tar.gz", std::move(*code)}}));
   // This checks the label as peers will.
-  if (const auto parsed = chaincode::ParsePackage(*package); !parsed) return std::unexpected(parsed.error());
+  GRAPEVINE_TRY(chaincode::ParsePackage(package));
   const std::string& path = session.arguments().front();
-  const auto written = WriteUserFile(path, *package, kPackageFileMode);
+  const auto written = WriteUserFile(path, package, kPackageFileMode);
   return written ? written : base::Wrap(written.error(), "error writing chaincode package to {}", path);
 }
 
@@ -59,19 +59,17 @@ Result<void> RunCalculatePackageId(PeerSession& session) {
   if (session.arguments().size() != 1) {
     return Fail(ErrorCode::kInvalid, "invalid number of args. expected only the packaged chaincode file");
   }
-  const auto bytes = ReadPackageArgument(session);
-  if (!bytes) return std::unexpected(bytes.error());
-  const auto package = chaincode::ParsePackage(*bytes);
+  GRAPEVINE_ASSIGN(const auto& bytes, ReadPackageArgument(session));
+  const auto package = chaincode::ParsePackage(bytes);
   if (!package) return base::Wrap(package.error(), "could not parse as a chaincode install package");
   session.out() << (session.wants_json() ? GoJson({{"package_id", package->id}}, true) : package->id) << '\n';
   return {};
 }
 
 Result<void> RunInstall(PeerSession& session) {
-  auto package = ReadPackageArgument(session);
-  if (!package) return std::unexpected(package.error());
+  GRAPEVINE_ASSIGN(auto&& package, ReadPackageArgument(session));
   ::lifecycle::InstallChaincodeArgs argument;
-  argument.set_chaincode_install_package(std::move(*package));
+  argument.set_chaincode_install_package(std::move(package));
   const auto installed = AskLifecycle<::lifecycle::InstallChaincodeResult>(
       session, "InstallChaincode", argument.SerializeAsString(), "chaincode install failed with status: {} - {}");
   if (!installed) return std::unexpected(installed.error());

@@ -52,12 +52,12 @@ int ShowPeerHelp(const ParsedCommand& parsed, bool is_top, std::ostream& out, st
 
 base::Result<void> RunParsedCommand(const ProgramInfo& program, const ParsedCommand& parsed, std::ostream& out,
                                     std::ostream& err) {
-  if (auto checked = parsed.CheckRequired(); !checked) return checked;
+  GRAPEVINE_TRY(parsed.CheckRequired());
   PeerSession session(program, parsed, out, err);
   if (auto loaded = parsed.command().has_user ? session.LoadUser() : base::Result<void>(); !loaded) {
     return base::Fail(loaded.error().code, "Cannot run peer because {}", loaded.error().message);
   }
-  if (auto done = parsed.command().run(session); !done) return done;
+  GRAPEVINE_TRY(parsed.command().run(session));
   if (!out.flush()) return base::Fail(base::ErrorCode::kIo, "the standard output cannot be written");
   return {};
 }

@@ -49,9 +49,7 @@ Result<void> PeerSession::LoadUser() {
     tls.client_key_file = tls.key_file;
   }
   const auto text = encoding::DecodeFile(runtime::ReadFile(loaded->path, "the configuration"));
-  auto values = text ? config::ReadCoreYaml(*text) : std::unexpected(text.error());
-  if (!values) return std::unexpected(values.error());
-  values_ = std::move(*values);
+  GRAPEVINE_ASSIGN(values_, text ? config::ReadCoreYaml(*text) : std::unexpected(text.error()));
   config::OverrideFromEnvironment(environment_, values_);
   if (const std::string type = Setting("peer.localMspType"); !type.empty() && type != "bccsp") {
     return Fail(ErrorCode::kInvalid, "peer.localMspType is '{}', but only users with certificates (bccsp) can sign",
@@ -98,9 +96,7 @@ Result<std::unique_ptr<ClientConnection>> PeerSession::DialPeer(const PeerTarget
   settings.server_name = Setting("peer.tls.serverhostoverride");
   settings.time_shift = base::ParseDuration(Setting("peer.tls.handshakeTimeShift")).value_or(base::Duration::zero());
   if (tls.client_auth_required) {
-    auto identity = runtime::LoadClientTlsIdentity(configuration_);
-    if (!identity) return std::unexpected(identity.error());
-    settings.identity = std::move(*identity);
+    GRAPEVINE_ASSIGN(settings.identity, runtime::LoadClientTlsIdentity(configuration_));
   }
   return Dial(std::move(settings), role);
 }

@@ -33,34 +33,31 @@ Result<std::string> CallSnapshotService(PeerSession& session, const char* method
                                   .Bytes(2, session.channel())
                                   .Integer(3, static_cast<std::uint64_t>(flags.Int("blockNumber")))
                                   .Take();
-  auto signature = session.user().Sign(request);
-  if (!signature) return signature;
+  GRAPEVINE_ASSIGN(auto&& signature, session.user().Sign(request));
   const auto result =
-      (*peer)->Call(method, wire::FieldWriter().Bytes(1, request).Bytes(2, *signature).Take(), Waiter::kForever);
+      (*peer)->Call(method, wire::FieldWriter().Bytes(1, request).Bytes(2, signature).Take(), Waiter::kForever);
   if (!result) return std::unexpected(result.error());
   if (!result->status.ok()) return base::Fail(base::ErrorCode::kInvalid, "{}: {}", failure, GoText(result->status));
   return result->response.ToString();
 }
 
 Result<void> RunSubmitRequest(PeerSession& session) {
-  const auto answer = CallSnapshotService(session, methods::kGenerateSnapshot, "failed to submit the request");
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_TRY(CallSnapshotService(session, methods::kGenerateSnapshot, "failed to submit the request"));
   session.out() << "Snapshot request submitted successfully\n";
   return {};
 }
 
 Result<void> RunCancelRequest(PeerSession& session) {
-  const auto answer = CallSnapshotService(session, methods::kCancelSnapshot, "failed to cancel the request");
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_TRY(CallSnapshotService(session, methods::kCancelSnapshot, "failed to cancel the request"));
   session.out() << "Snapshot request cancelled successfully\n";
   return {};
 }
 
 Result<void> RunListPending(PeerSession& session) {
-  const auto answer = CallSnapshotService(session, methods::kPendingSnapshots, "failed to list pending requests");
-  if (!answer) return std::unexpected(answer.error());
+  GRAPEVINE_ASSIGN(const auto& answer,
+                   CallSnapshotService(session, methods::kPendingSnapshots, "failed to list pending requests"));
   std::vector<std::uint64_t> blocks;
-  for (wire::FieldReader fields(*answer); fields.Next();) {  // protos.QueryPendingSnapshotsResponse
+  for (wire::FieldReader fields(answer); fields.Next();) {  // protos.QueryPendingSnapshotsResponse
     const wire::Field& field = fields.field();
     if (field.IsVarint(1)) blocks.push_back(field.integer);
     if (!field.IsBytes(1)) continue;

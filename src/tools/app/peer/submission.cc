@@ -110,10 +110,9 @@ Result<std::list<CommitWatch>> WatchCommits(PeerSession& session, const Endorser
       session.waiter().loop().Now() + std::min(session.flags().Duration("waitForEventTimeout"), Waiter::kForever);
   std::list<CommitWatch> watches;
   for (const auto& peer : endorsers.peers()) {
-    auto request = session.user().MakeEnvelope(common::DELIVER_SEEK_INFO, session.channel(), seek.SerializeAsString(),
-                                               peer->certificate_hash());
-    if (!request) return std::unexpected(request.error());
-    if (!watches.emplace_back(session, *peer, std::move(*request), deadline).Begin()) {
+    GRAPEVINE_ASSIGN(auto&& request, session.user().MakeEnvelope(common::DELIVER_SEEK_INFO, session.channel(),
+                                                                 seek.SerializeAsString(), peer->certificate_hash()));
+    if (!watches.emplace_back(session, *peer, std::move(request), deadline).Begin()) {
       return Fail(ErrorCode::kTimeout, "timed out waiting for connection to deliver on all peers");
     }
   }
@@ -154,8 +153,8 @@ Result<void> SubmitEndorsed(PeerSession& session, const Endorsed& endorsed, cons
                             const Orderers& orderers) {
   const auto transaction = AssembleTransaction(session.user(), endorsed);
   if (!transaction) return base::Wrap(transaction.error(), "could not assemble transaction");
-  auto watches = session.flags().Bool("waitForEvent") ? WatchCommits(session, endorsers) : std::list<CommitWatch>();
-  if (!watches) return std::unexpected(watches.error());
+  GRAPEVINE_ASSIGN(auto&& watches,
+                   session.flags().Bool("waitForEvent") ? WatchCommits(session, endorsers) : std::list<CommitWatch>());
   const std::string advice = UnknownTransactionAdvice(session.channel(), endorsed.transaction_id);
   const InterruptNotice notice(advice);
   if (auto sent = orderers.Broadcast(*transaction, advice); !sent) {
@@ -163,7 +162,7 @@ Result<void> SubmitEndorsed(PeerSession& session, const Endorsed& endorsed, cons
     return base::Wrap(sent.error(), "{}",
                       is_invoke ? "error sending transaction for invoke" : "failed to send transaction");
   }
-  return WaitForCommits(*watches, endorsed.transaction_id, advice);
+  return WaitForCommits(watches, endorsed.transaction_id, advice);
 }
 
 }  // namespace grapevine::app

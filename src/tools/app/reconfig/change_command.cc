@@ -38,13 +38,12 @@ using Edit = std::function<Result<void>(Draft& draft, const ChangeArguments& typ
 
 Result<void> RunChange(const ChangeArguments& typed, const Edit& edit, CommandContext& context) {
   const auto access = ChannelAccess::Open(typed.signing.access, !typed.signing.is_dry_run, context.err);
-  const auto current = access ? (*access)->ReadNewest() : std::unexpected(access.error());
-  if (!current) return std::unexpected(current.error());
-  const ConfigGroup& channel = (*current)->tree.channel_group();
+  GRAPEVINE_ASSIGN(const auto& current, access ? (*access)->ReadNewest() : std::unexpected(access.error()));
+  const ConfigGroup& channel = current->tree.channel_group();
   Draft draft{channel};
-  if (auto edited = edit(draft, typed, (*access)->msp_id()); !edited) return edited;
+  GRAPEVINE_TRY(edit(draft, typed, (*access)->msp_id()));
   return SignAndSubmit(typed.signing, **access,
-                       {.current = *current,
+                       {.current = current,
                         .update = ComputeUpdate((*access)->channel(), channel, draft.channel),
                         .notes = draft.notes,
                         .lacks_target = draft.lacks_target},
@@ -53,9 +52,8 @@ Result<void> RunChange(const ChangeArguments& typed, const Edit& edit, CommandCo
 
 // Passes the file's content to `use`, and names the file in an error.
 Result<void> WithFile(const std::string& path, const std::function<Result<void>(const std::string&)>& use) {
-  const auto content = encoding::DecodeFile(runtime::ReadFile(path, "the change"));
-  if (!content) return std::unexpected(content.error());
-  const auto used = use(*content);
+  GRAPEVINE_ASSIGN(const auto& content, encoding::DecodeFile(runtime::ReadFile(path, "the change")));
+  const auto used = use(content);
   return used ? used : base::Wrap(used.error(), "'{}'", path);
 }
 
@@ -75,27 +73,25 @@ Result<ConfigGroup> ReadOrganization(Draft& draft, const ChangeArguments& typed)
     const auto definition = ReadFolder(draft, path, msp_id);
     return definition ? MakeOrganization(*definition, typed.for_ordering) : std::unexpected(definition.error());
   }
-  const auto text = encoding::DecodeFile(runtime::ReadFile(path, "the organisation"));
-  if (!text) return std::unexpected(text.error());
-  auto group = ParseOrganizationJson(*text);
+  GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(runtime::ReadFile(path, "the organisation")));
+  auto group = ParseOrganizationJson(text);
   if (!group) return base::Wrap(group.error(), "'{}'", path);
   if (msp_id.empty() || msp_id == MspOf(*group).name()) return group;
   return Fail(ErrorCode::kInvalid, "'{}' describes {}, not {}", path, Printable(MspOf(*group).name()), msp_id);
 }
 
 Result<void> EditAddOrganization(Draft& draft, const ChangeArguments& typed, const std::string& /*msp_id*/) {
-  auto group = ReadOrganization(draft, typed);
-  if (!group) return std::unexpected(group.error());
-  if (!typed.for_ordering && !AddressesIn(*group, kEndpointsValue).empty()) {
+  GRAPEVINE_ASSIGN(auto&& group, ReadOrganization(draft, typed));
+  if (!typed.for_ordering && !AddressesIn(group, kEndpointsValue).empty()) {
     return Fail(ErrorCode::kInvalid, "'{}' has orderers' endpoints; add --ordering, or name its folder as MSPID=FOLDER",
                 typed.name);
   }
-  if (!typed.for_ordering) group->mutable_values()->erase(kEndpointsValue);
+  if (!typed.for_ordering) group.mutable_values()->erase(kEndpointsValue);
   for (const std::string& address : typed.addresses) {
-    if (const auto parts = ParseAddress(address); !parts) return std::unexpected(parts.error());
+    GRAPEVINE_TRY(ParseAddress(address));
   }
-  if (!typed.addresses.empty()) PutAddresses(*group, kEndpointsValue, typed.addresses);
-  return AddOrganization(draft, typed.for_ordering ? kOrdererGroup : kApplicationGroup, std::move(*group));
+  if (!typed.addresses.empty()) PutAddresses(group, kEndpointsValue, typed.addresses);
+  return AddOrganization(draft, typed.for_ordering ? kOrdererGroup : kApplicationGroup, std::move(group));
 }
 
 Edit WithCertificates(Result<void> (*edit)(Draft&, const OrdererEdit&)) {
@@ -103,10 +99,9 @@ Edit WithCertificates(Result<void> (*edit)(Draft&, const OrdererEdit&)) {
     OrdererEdit orderer = typed.orderer;
     for (std::string* file : {&orderer.server_certificate, &orderer.client_certificate, &orderer.identity}) {
       if (file->empty()) continue;
-      const auto text = encoding::DecodeFile(runtime::ReadFile(*file, "the orderer's certificate"));
-      if (!text) return std::unexpected(text.error());
-      if (text->empty()) return Fail(ErrorCode::kInvalid, "'{}' is empty", *file);
-      *file = *text;
+      GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(runtime::ReadFile(*file, "the orderer's certificate")));
+      if (text.empty()) return Fail(ErrorCode::kInvalid, "'{}' is empty", *file);
+      *file = text;
     }
     return edit(draft, orderer);
   };

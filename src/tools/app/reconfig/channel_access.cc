@@ -83,11 +83,9 @@ void AddAccessOptions(CLI::App& command, AccessOptions& options) {
 
 Result<std::unique_ptr<ChannelAccess>> ChannelAccess::Open(AccessOptions options, bool writes, std::ostream& err) {
   std::unique_ptr<ChannelAccess> access(new ChannelAccess(std::move(options)));
-  if (auto chosen = access->Choose(writes, err); !chosen) return std::unexpected(chosen.error());
-  auto user = LoadUserOf(access->profile_, access->now());
-  if (!user) return std::unexpected(user.error());
-  access->user_ = std::move(*user);
-  if (auto named = access->ChooseChannel(); !named) return std::unexpected(named.error());
+  GRAPEVINE_TRY(access->Choose(writes, err));
+  GRAPEVINE_ASSIGN(access->user_, LoadUserOf(access->profile_, access->now()));
+  GRAPEVINE_TRY(access->ChooseChannel());
   return access;
 }
 
@@ -111,24 +109,21 @@ Result<void> ChannelAccess::Choose(bool writes, std::ostream& err) {
   is_development_ = !chosen->channel.empty();
   reads_at_peer_ = options_.orderers.empty();
   if (!is_development_) return {};
-  if (auto own = writes && !chosen->has_named_peer ? CheckOwnNetwork(client.folder) : Result<void>(); !own) return own;
+  GRAPEVINE_TRY(writes && !chosen->has_named_peer ? CheckOwnNetwork(client.folder) : Result<void>());
   NameGuessedNetwork(client.folder, err);
-  const auto network = FindRunningNetwork(client.folder);
-  if (!network) return std::unexpected(network.error());
-  const DevPlan& plan = network->plan;
+  GRAPEVINE_ASSIGN(const auto& network, FindRunningNetwork(client.folder));
+  const DevPlan& plan = network.plan;
   for (const DevOrganization& organization : plan.organizations) development_msps_.insert(organization.msp_id);
   if (!options_.orderers.empty()) return {};
   options_.orderers = {plan.Address(plan.orderer().port)};
-  if (plan.has_tls) options_.orderer_tls_root = network->layout.TlsRoot(plan.organization(plan.orderer().msp_id));
+  if (plan.has_tls) options_.orderer_tls_root = network.layout.TlsRoot(plan.organization(plan.orderer().msp_id));
   reads_at_peer_ = profile_.msp_id != plan.orderer().msp_id;
   return {};
 }
 
 Result<void> ChannelAccess::ConnectPeer() {
   if (peer_ != nullptr) return {};
-  auto peer = PeerClient::Connect(waiter_, workers_, profile_);
-  if (!peer) return std::unexpected(peer.error());
-  peer_ = std::move(*peer);
+  GRAPEVINE_ASSIGN(peer_, PeerClient::Connect(waiter_, workers_, profile_));
   return {};
 }
 
@@ -146,7 +141,7 @@ Result<void> ChannelAccess::ChooseChannel() {
 
 // This query also works at a peer that began with a snapshot, and so has no configuration block.
 Result<ChannelRulesPtr> ChannelAccess::ReadAtPeer() {
-  if (auto connected = ConnectPeer(); !connected) return std::unexpected(connected.error());
+  GRAPEVINE_TRY(ConnectPeer());
   const auto bytes =
       peer_->Propose({.channel = channel_, .chaincode = "cscc", .arguments = {"GetChannelConfig", channel_}});
   if (!bytes) return base::Wrap(bytes.error(), "{} does not tell the configuration of {}", profile_.address, channel_);
@@ -157,19 +152,18 @@ Result<ChannelRulesPtr> ChannelAccess::ReadAtPeer() {
 
 // `rules` may be null if orderers are named.
 Result<void> ChannelAccess::ListOrderers(const ChannelRules* rules) {
-  auto settings = DialSettingsOf(profile_);
-  if (!settings) return std::unexpected(settings.error());
+  GRAPEVINE_ASSIGN(auto&& settings, DialSettingsOf(profile_));
   const bool takes_channels_roots = has_peer_ && profile_.has_tls() && options_.orderer_tls_root.empty();
   if (takes_channels_roots || !options_.orderer_tls_root.empty()) {
-    settings->root_file = options_.orderer_tls_root;
-    settings->root_pem.clear();
+    settings.root_file = options_.orderer_tls_root;
+    settings.root_pem.clear();
   }
-  settings->server_name = options_.orderer_host;
+  settings.server_name = options_.orderer_host;
   const auto read = rules == nullptr && takes_channels_roots ? ReadAtPeer() : ChannelRulesPtr();
   if (!read) return WithAdvice(read.error(), "Name the orderer's TLS CA with --orderer-tls-root");
   if (rules == nullptr) rules = read->get();
   const auto add = [&](const std::string& address, const std::vector<std::string>& authorities) {
-    DialSettings& orderer = orderers_.emplace_back(*settings);
+    DialSettings& orderer = orderers_.emplace_back(settings);
     orderer.address = address;
     if (takes_channels_roots) orderer.root_pem = fmt::format("{}", fmt::join(authorities, ""));
   };
@@ -226,7 +220,7 @@ void ChannelAccess::Pause() {
 Result<ChannelRulesPtr> ChannelAccess::ReadNewest() {
   auto rules = Read();
   if (!rules || !reads_at_peer_) return rules;
-  if (auto listed = ListOrderers(rules->get()); !listed) return std::unexpected(listed.error());
+  GRAPEVINE_TRY(ListOrderers(rules->get()));
   // A signer who only adds to a file needs no orderer.
   const auto ordered = ReadAtOrderer();
   if (!ordered || (*ordered)->tree.sequence() <= (*rules)->tree.sequence()) return rules;
@@ -313,13 +307,12 @@ Result<void> ChannelAccess::Await(const SignedUpdate& update, const ChannelRules
 }
 
 Result<void> ChannelAccess::Submit(const SignedUpdate& update, const ChannelRules& current, const ChannelRules& next) {
-  const auto envelope = WrapUpdate(update, *user_);
-  if (!envelope) return std::unexpected(envelope.error());
+  GRAPEVINE_ASSIGN(const auto& envelope, WrapUpdate(update, *user_));
   const std::string advice =
       "The outcome of the update is unknown: it may take effect, now or later. Repeating the command is safe, and "
       "tells it";
   const InterruptNotice notice(advice);
-  auto outcome = Send(*envelope, IsBft(current.tree.channel_group()));
+  auto outcome = Send(envelope, IsBft(current.tree.channel_group()));
   if (outcome) outcome = Await(update, next);
   if (outcome || outcome.error().code == ErrorCode::kInvalid) return outcome;
   return WithAdvice(outcome.error(), advice);

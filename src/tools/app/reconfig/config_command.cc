@@ -182,9 +182,8 @@ void PrintChannel(const json& channel, std::ostream& out) {
 
 base::Result<void> RunConfig(const ConfigOptions& options, CommandContext& context) {
   const auto access = ChannelAccess::Open(options.access, /*writes=*/false, context.err);
-  const auto rules = access ? (*access)->Read() : std::unexpected(access.error());
-  if (!rules) return std::unexpected(rules.error());
-  const json description = DescribeChannel(**rules, (*access)->now());
+  GRAPEVINE_ASSIGN(const auto& rules, access ? (*access)->Read() : std::unexpected(access.error()));
+  const json description = DescribeChannel(*rules, (*access)->now());
   if (options.json) {
     fmt::print(context.out, "{}\n", PrintableJson(description));
   } else {

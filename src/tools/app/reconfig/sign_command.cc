@@ -10,9 +10,8 @@ namespace grapevine::app::reconfig {
 namespace {
 
 base::Result<void> RunSign(const SigningOptions& options, CommandContext& context) {
-  const auto bytes = runtime::ReadFile(options.file, "the update");
-  if (!bytes) return std::unexpected(bytes.error());
-  auto update = ParseUpdateFile(*bytes);
+  GRAPEVINE_ASSIGN(const auto& bytes, runtime::ReadFile(options.file, "the update"));
+  auto update = ParseUpdateFile(bytes);
   if (!update) return base::Wrap(update.error(), "'{}'", options.file);
   AccessOptions chosen = options.access;
   const std::string channel = update->content.channel_id();

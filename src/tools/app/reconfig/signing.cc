@@ -71,18 +71,18 @@ class Signing {
     if (auto confirmed = Confirm(questions, options_.is_confirmed, context_.err); !confirmed)
       return Refuse(confirmed.error());
     if (signs_) {
-      if (auto added = AddSignature(proposal_.update.envelope, access_.user()); !added) return added;
+      GRAPEVINE_TRY(AddSignature(proposal_.update.envelope, access_.user()));
       signed_by_.push_back(user_name_);
     }
     if (proposal_.is_from_file ? signs_ : !submits) {
-      if (auto written = WriteFile(); !written) return written;
+      GRAPEVINE_TRY(WriteFile());
     }
     if (!submits) {
       context_.status = kStatusOthersNeeded;
       return missing_.empty() ? Finish("needs-writer", DescribeWriters())
                               : Finish("needs-signatures", DescribeNextSteps());
     }
-    if (auto submitted = access_.Submit(proposal_.update, current(), *next_); !submitted) return submitted;
+    GRAPEVINE_TRY(access_.Submit(proposal_.update, current(), *next_));
     return Finish("changed", fmt::format("Channel {} has the change.", access_.channel()));
   }
 

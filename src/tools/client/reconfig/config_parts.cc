@@ -33,11 +33,10 @@ void PutPolicy(ConfigGroup& group, const std::string& name, ::common::Policy pol
 }
 
 Result<::common::Policy> ParseSignatureRule(const std::string& rule) {
-  const auto envelope = ParsePolicyText(rule);
-  if (!envelope) return std::unexpected(envelope.error());
+  GRAPEVINE_ASSIGN(const auto& envelope, ParsePolicyText(rule));
   ::common::Policy policy;
   policy.set_type(::common::Policy::SIGNATURE);
-  policy.set_value(testnet::Encode(*envelope));
+  policy.set_value(testnet::Encode(envelope));
   return policy;
 }
 
@@ -126,9 +125,8 @@ Result<std::vector<msp::CertificatePtr>> ReadCertificates(const std::string& tex
   std::vector<msp::CertificatePtr> certificates;
   for (auto block = msp::DecodePem(text); block; block = msp::DecodePem(block->rest)) {
     if (block->type != "CERTIFICATE") continue;
-    auto certificate = msp::Certificate::FromDer(block->content);
-    if (!certificate) return std::unexpected(certificate.error());
-    certificates.push_back(std::move(*certificate));
+    GRAPEVINE_ASSIGN(auto&& certificate, msp::Certificate::FromDer(block->content));
+    certificates.push_back(std::move(certificate));
   }
   if (!certificates.empty()) return certificates;
   return Fail(ErrorCode::kInvalid, "there is no certificate in PEM: {}",
@@ -169,9 +167,8 @@ Result<HostAndPort> ParseAddress(const std::string& address) {
     return Fail(ErrorCode::kInvalid, "'{}' {}", address, valid.error().message);
   if (config::IsUnspecified(address))
     return Fail(ErrorCode::kInvalid, "'{}' is an address to listen on; name the one that others dial", address);
-  const auto parts = rpc::SplitEndpoint(address);
-  if (!parts) return std::unexpected(parts.error());
-  return HostAndPort{parts->host, base::ParseNumber<std::uint16_t>(parts->port).value_or(0)};
+  GRAPEVINE_ASSIGN(const auto& parts, rpc::SplitEndpoint(address));
+  return HostAndPort{parts.host, base::ParseNumber<std::uint16_t>(parts.port).value_or(0)};
 }
 
 std::string JoinAddress(const std::string& host, std::int64_t port) {

@@ -87,7 +87,7 @@ Result<void> TakeCertificate(const std::string& text, const char* option, std::s
 // An orderer signs with the form of its certificate that has a low S, and finds itself among the consenters by it.
 Result<void> TakeIdentity(const ConfigGroup& channel, const std::string& text, Consenter& consenter) {
   std::string pem;
-  if (auto taken = TakeCertificate(text, "--identity", pem); !taken) return taken;
+  GRAPEVINE_TRY(TakeCertificate(text, "--identity", pem));
   const auto present = msp::Certificate::FromPem(consenter.identity());
   for (const auto& entry : ChildOf(channel, kOrdererGroup).groups()) {
     const auto owner = msp::Msp::Create(MspOf(entry.second), msp::MspVersion::kV3_0);
@@ -106,10 +106,9 @@ Result<void> TakeIdentity(const ConfigGroup& channel, const std::string& text, C
 // Gives the consenter the address and the edit's certificates, and checks that they fit.
 Result<void> FillConsenter(const ConfigGroup& channel, const OrdererEdit& edit, const std::string& address,
                            Consenter& consenter) {
-  const auto parts = ParseAddress(address);
-  if (!parts) return std::unexpected(parts.error());
-  consenter.set_host(parts->host);
-  consenter.set_port(parts->port);
+  GRAPEVINE_ASSIGN(const auto& parts, ParseAddress(address));
+  consenter.set_host(parts.host);
+  consenter.set_port(parts.port);
   const bool has_one = consenter.client_tls_cert() == consenter.server_tls_cert() && edit.client_certificate.empty();
   auto taken = TakeCertificate(edit.server_certificate, "--tls-cert", *consenter.mutable_server_tls_cert());
   if (taken)
@@ -153,19 +152,18 @@ std::string DescribeAbsence(const std::vector<Consenter>& consenters, const std:
 }
 
 Result<void> MoveEndpoint(Draft& draft, const OrdererEdit& edit, const Consenter& moved) {
-  const auto old = FindEndpoint(draft.channel, edit);
-  if (!old) return std::unexpected(old.error());
-  if (old->empty()) {
+  GRAPEVINE_ASSIGN(const auto& old, FindEndpoint(draft.channel, edit));
+  if (old.empty()) {
     if (!edit.new_endpoint.empty()) AddEndpoint(draft.channel, moved.msp_id(), edit.new_endpoint);
     if (edit.new_endpoint.empty())
       draft.notes.emplace_back("no endpoint has its host, so all stay; --endpoint names one");
     return {};
   }
-  const std::uint32_t port = *old == edit.address ? moved.port() : ParseAddress(*old).value_or(HostAndPort()).port;
+  const std::uint32_t port = old == edit.address ? moved.port() : ParseAddress(old).value_or(HostAndPort()).port;
   const std::string endpoint = edit.new_endpoint.empty() ? JoinAddress(moved.host(), port) : edit.new_endpoint;
   for (const EndpointList& list : ListEndpointLists(draft.channel)) {
     std::vector<std::string> endpoints = list.Read();
-    std::ranges::replace(endpoints, *old, endpoint);
+    std::ranges::replace(endpoints, old, endpoint);
     PutAddresses(*list.group, list.key, endpoints);
   }
   return {};
@@ -174,23 +172,22 @@ Result<void> MoveEndpoint(Draft& draft, const OrdererEdit& edit, const Consenter
 }  // namespace
 
 Result<void> AddOrderer(Draft& draft, const OrdererEdit& edit) {
-  auto consenters = ConsentersToEdit(draft.channel, edit);
-  if (!consenters) return std::unexpected(consenters.error());
+  GRAPEVINE_ASSIGN(auto&& consenters, ConsentersToEdit(draft.channel, edit));
   if (IsBft(draft.channel) && edit.identity.empty())
     return Fail(ErrorCode::kInvalid,
                 "BFT also needs the certificate in the orderer's signcerts: name it with --identity");
-  const auto present = std::ranges::find(*consenters, edit.address, AddressOf);
-  const bool is_new = present == consenters->end();
+  const auto present = std::ranges::find(consenters, edit.address, AddressOf);
+  const bool is_new = present == consenters.end();
   Consenter added = is_new ? Consenter() : *present;
-  if (auto filled = FillConsenter(draft.channel, edit, edit.address, added); !filled) return filled;
+  GRAPEVINE_TRY(FillConsenter(draft.channel, edit, edit.address, added));
   if (!is_new && testnet::Encode(added) != testnet::Encode(*present))
     return Fail(ErrorCode::kInvalid, "{} is a consenter with other certificates; `orderer renew` replaces them",
                 edit.address);
   if (is_new) {
     if (added.client_tls_cert().empty()) added.set_client_tls_cert(added.server_tls_cert());
-    added.set_id(std::ranges::max(*consenters, {}, &Consenter::id).id() + 1);
-    consenters->push_back(added);
-    PutConsenters(draft.channel, *consenters);
+    added.set_id(std::ranges::max(consenters, {}, &Consenter::id).id() + 1);
+    consenters.push_back(added);
+    PutConsenters(draft.channel, consenters);
     draft.notes.emplace_back(
         "afterwards, join the orderer with the newest configuration block: `osnadmin channel join`");
   }
@@ -203,25 +200,23 @@ Result<void> AddOrderer(Draft& draft, const OrdererEdit& edit) {
 }
 
 Result<void> RemoveOrderer(Draft& draft, const OrdererEdit& edit) {
-  auto consenters = ConsentersToEdit(draft.channel, edit);
-  if (!consenters) return std::unexpected(consenters.error());
-  const auto removed = std::ranges::find(*consenters, edit.address, AddressOf);
-  if (removed == consenters->end()) {
+  GRAPEVINE_ASSIGN(auto&& consenters, ConsentersToEdit(draft.channel, edit));
+  const auto removed = std::ranges::find(consenters, edit.address, AddressOf);
+  if (removed == consenters.end()) {
     const std::string host = base::ToLower(HostIn(edit.address)) + ".";
     const auto is_near = [&](const Consenter& one) { return (base::ToLower(one.host()) + ".").starts_with(host); };
-    if (std::ranges::any_of(*consenters, is_near))
-      return Fail(ErrorCode::kInvalid, "{}", DescribeAbsence(*consenters, edit.address));
-    draft.notes.push_back(DescribeAbsence(*consenters, edit.address));
+    if (std::ranges::any_of(consenters, is_near))
+      return Fail(ErrorCode::kInvalid, "{}", DescribeAbsence(consenters, edit.address));
+    draft.notes.push_back(DescribeAbsence(consenters, edit.address));
     draft.lacks_target = true;
     return {};
   }
-  if (consenters->size() == 1) return Fail(ErrorCode::kInvalid, "{} is the channel's only consenter", edit.address);
-  const auto endpoint = FindEndpoint(draft.channel, edit);
-  if (!endpoint) return std::unexpected(endpoint.error());
-  if (endpoint->empty()) draft.notes.emplace_back("no endpoint has its host, so all stay; --endpoint names one");
+  if (consenters.size() == 1) return Fail(ErrorCode::kInvalid, "{} is the channel's only consenter", edit.address);
+  GRAPEVINE_ASSIGN(const auto& endpoint, FindEndpoint(draft.channel, edit));
+  if (endpoint.empty()) draft.notes.emplace_back("no endpoint has its host, so all stay; --endpoint names one");
   for (const EndpointList& list : ListEndpointLists(draft.channel)) {
     std::vector<std::string> endpoints = list.Read();
-    if (std::erase(endpoints, *endpoint) > 0 && endpoints.empty() && CapabilitiesIn(draft.channel).contains("V3_0")) {
+    if (std::erase(endpoints, endpoint) > 0 && endpoints.empty() && CapabilitiesIn(draft.channel).contains("V3_0")) {
       draft.notes.push_back(fmt::format(
           "the endpoint stays, because V3_0 needs one for each organisation; `remove-org {} --ordering` removes it",
           msp::MspIdOfGroup(*list.group)));
@@ -229,32 +224,31 @@ Result<void> RemoveOrderer(Draft& draft, const OrdererEdit& edit) {
     }
     PutAddresses(*list.group, list.key, endpoints);
   }
-  consenters->erase(removed);
-  PutConsenters(draft.channel, *consenters);
+  consenters.erase(removed);
+  PutConsenters(draft.channel, consenters);
   return {};
 }
 
 Result<void> AlterOrderer(Draft& draft, const OrdererEdit& edit) {
-  auto consenters = ConsentersToEdit(draft.channel, edit);
-  if (!consenters) return std::unexpected(consenters.error());
+  GRAPEVINE_ASSIGN(auto&& consenters, ConsentersToEdit(draft.channel, edit));
   if (edit.new_address.empty() && (edit.server_certificate + edit.client_certificate + edit.identity).empty()) {
     return Fail(ErrorCode::kInvalid, "name a new certificate with --tls-cert, --cluster-client-cert or --identity");
   }
   const std::string& target = edit.new_address.empty() ? edit.address : edit.new_address;
-  const auto at_source = std::ranges::find(*consenters, edit.address, AddressOf);
-  const auto at_target = std::ranges::find(*consenters, target, AddressOf);
-  const bool has_source = at_source != consenters->end();
-  if (has_source && at_target != consenters->end() && at_target != at_source)
+  const auto at_source = std::ranges::find(consenters, edit.address, AddressOf);
+  const auto at_target = std::ranges::find(consenters, target, AddressOf);
+  const bool has_source = at_source != consenters.end();
+  if (has_source && at_target != consenters.end() && at_target != at_source)
     return Fail(ErrorCode::kInvalid, "{} is another consenter", target);
-  if (!has_source && at_target == consenters->end())
-    return Fail(ErrorCode::kInvalid, "{}", DescribeAbsence(*consenters, edit.address));
+  if (!has_source && at_target == consenters.end())
+    return Fail(ErrorCode::kInvalid, "{}", DescribeAbsence(consenters, edit.address));
   // A move that is repeated finds the consenter at its new address.
   Consenter& altered = has_source ? *at_source : *at_target;
-  if (auto filled = FillConsenter(draft.channel, edit, target, altered); !filled) return filled;
+  GRAPEVINE_TRY(FillConsenter(draft.channel, edit, target, altered));
   if (has_source && !edit.new_address.empty()) {
-    if (auto moved = MoveEndpoint(draft, edit, altered); !moved) return moved;
+    GRAPEVINE_TRY(MoveEndpoint(draft, edit, altered));
   }
-  PutConsenters(draft.channel, *consenters);
+  PutConsenters(draft.channel, consenters);
   return {};
 }
 

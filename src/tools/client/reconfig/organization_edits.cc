@@ -31,7 +31,7 @@ Result<void> EditMsp(Draft& draft, const std::string& msp_id,
   auto msps = ListMsps(draft.channel);
   const auto found = msps.find(msp_id);
   if (found == msps.end()) return Fail(ErrorCode::kInvalid, "the channel has no X.509 organisation {}", msp_id);
-  if (auto edited = edit(found->second); !edited) return edited;
+  GRAPEVINE_TRY(edit(found->second));
   for (const char* section : {kApplicationGroup, kOrdererGroup}) {
     for (ConfigGroup* group : FindOrganizations(draft.channel, section, msp_id)) PutMsp(*group, found->second);
   }
@@ -206,7 +206,7 @@ Result<FabricMSPConfig> ReadPublicMsp(Draft& draft, const msp::MspFolder& folder
   draft.notes.insert(draft.notes.end(), loaded->warnings.begin(), loaded->warnings.end());
   definition->mutable_crypto_config()->set_signature_hash_family("SHA2");
   definition->mutable_crypto_config()->set_identity_identifier_hash_function("SHA256");
-  if (auto kept = KeepPublicParts(*definition); !kept) return std::unexpected(kept.error());
+  GRAPEVINE_TRY(KeepPublicParts(*definition));
   return definition;
 }
 
@@ -233,7 +233,7 @@ Result<void> AddOrganization(Draft& draft, const char* section, ConfigGroup orga
     // All groups with one MSP id must have the same definition, which may have got revocation lists since.
     FabricMSPConfig present = msps.at(msp_id);
     PutMsp(organization, present);
-    if (auto kept = KeepPublicParts(present); !kept) return kept;
+    GRAPEVINE_TRY(KeepPublicParts(present));
     *present.mutable_revocation_list() = definition.revocation_list();
     *present.mutable_crypto_config() = definition.crypto_config();
     if (testnet::Encode(present) != testnet::Encode(definition)) {
@@ -277,10 +277,9 @@ Result<void> RemoveOrganization(Draft& draft, const char* section, const std::st
 }
 
 Result<void> AddRevocationLists(Draft& draft, const std::string& msp_id, const std::string& file) {
-  const auto lists = msp::SplitRevocationLists(file);
-  if (!lists) return std::unexpected(lists.error());
+  GRAPEVINE_ASSIGN(const auto& lists, msp::SplitRevocationLists(file));
   return EditMsp(draft, msp_id, [&](FabricMSPConfig& definition) -> Result<void> {
-    for (const std::string& der : *lists) {
+    for (const std::string& der : lists) {
       const auto list = msp::RevocationList::Parse(der);
       if (!list || !IsListOf(definition, *list))
         return Fail(ErrorCode::kInvalid, "no CA of {} has signed the list, so it would revoke nothing", msp_id);
@@ -292,10 +291,9 @@ Result<void> AddRevocationLists(Draft& draft, const std::string& msp_id, const s
 }
 
 Result<void> AddAuthorities(Draft& draft, const std::string& msp_id, const std::string& file, bool for_tls) {
-  const auto authorities = ReadCertificates(file);
-  if (!authorities) return std::unexpected(authorities.error());
+  GRAPEVINE_ASSIGN(const auto& authorities, ReadCertificates(file));
   return EditMsp(draft, msp_id, [&](FabricMSPConfig& definition) -> Result<void> {
-    for (const msp::CertificatePtr& authority : *authorities) {
+    for (const msp::CertificatePtr& authority : authorities) {
       if (!authority->is_ca()) return Fail(ErrorCode::kInvalid, "'{}' is not a CA", authority->subject_text());
       const bool is_root = authority->CheckSignatureFrom(*authority).has_value();
       PemList& roots = for_tls ? *definition.mutable_tls_root_certs() : *definition.mutable_root_certs();
@@ -311,10 +309,9 @@ Result<void> AddAuthorities(Draft& draft, const std::string& msp_id, const std::
 }
 
 Result<void> RemoveAuthorities(Draft& draft, const std::string& msp_id, const std::string& file, bool only_for_tls) {
-  const auto authorities = ReadCertificates(file);
-  if (!authorities) return std::unexpected(authorities.error());
+  GRAPEVINE_ASSIGN(const auto& authorities, ReadCertificates(file));
   return EditMsp(draft, msp_id, [&](FabricMSPConfig& definition) -> Result<void> {
-    for (const msp::CertificatePtr& authority : *authorities) {
+    for (const msp::CertificatePtr& authority : authorities) {
       if (!authority->is_ca()) return Fail(ErrorCode::kInvalid, "'{}' is not a CA", authority->subject_text());
       const auto is_it = [&](const std::string& pem) { return IsCertificate(pem, *authority); };
       const bool was_for_tls = EraseTlsAuthority(definition, *authority);

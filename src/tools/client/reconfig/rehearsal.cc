@@ -87,13 +87,12 @@ Result<Rehearsal> Rehearse(const ChannelRules& current, const SignedUpdate& upda
   if (!missing)
     return base::Wrap(missing.error(), "the update does not fit configuration {} of channel {}",
                       current.tree.sequence(), current.config->channel_id());
-  if (auto single = CheckNoDoubledAuthority(current.tree.channel_group(), tree.channel_group()); !single)
-    return std::unexpected(single.error());
+  GRAPEVINE_TRY(CheckNoDoubledAuthority(current.tree.channel_group(), tree.channel_group()));
   auto next = ordering::MakeRules(current.config->channel_id(), std::move(tree), &current);
   auto legal = next ? msp::CheckSuccession(current.tree, (*next)->tree) : std::unexpected(next.error());
   if (legal) legal = CheckConsenters(current, **next, now);
   if (!legal) return base::Wrap(legal.error(), "orderers would refuse the new configuration");
-  if (auto clean = CheckNoPrivateKey(current, **next, update); !clean) return std::unexpected(clean.error());
+  GRAPEVINE_TRY(CheckNoPrivateKey(current, **next, update));
   return Rehearsal{.next = std::move(*next), .missing = std::move(*missing)};
 }
 

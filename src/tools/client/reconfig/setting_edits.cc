@@ -42,11 +42,10 @@ bool IsSameRule(const ::common::Policy& present, const ::common::Policy& wanted)
 Result<void> SetAnchorPeers(Draft& draft, const std::string& msp_id, const std::vector<std::string>& addresses) {
   ::protos::AnchorPeers anchors;
   for (const std::string& address : addresses) {
-    const auto parts = ParseAddress(address);
-    if (!parts) return std::unexpected(parts.error());
+    GRAPEVINE_ASSIGN(const auto& parts, ParseAddress(address));
     ::protos::AnchorPeer& anchor = *anchors.add_anchor_peers();
-    anchor.set_host(parts->host);
-    anchor.set_port(parts->port);
+    anchor.set_host(parts.host);
+    anchor.set_port(parts.port);
   }
   const auto groups = FindOrganizations(draft.channel, kApplicationGroup, msp_id);
   if (groups.empty()) return Fail(ErrorCode::kInvalid, "{} is no application organisation of the channel", msp_id);
@@ -85,16 +84,15 @@ Result<void> SetBatchTimeout(Draft& draft, const std::string& timeout) {
 }
 
 Result<void> SetAcl(Draft& draft, const std::string& resource, const std::string& policy) {
-  const auto group = EnterGroup(draft.channel, kApplicationGroup);
-  if (!group) return std::unexpected(group.error());
+  GRAPEVINE_ASSIGN(const auto& group, EnterGroup(draft.channel, kApplicationGroup));
   if (policy.empty() || policy.find_first_of("( ") != std::string::npos) {
     return Fail(ErrorCode::kInvalid,
                 "an ACL takes the path of a policy, such as /Channel/Application/Writers; `grapevine channel change "
                 "policy` makes a new one");
   }
-  auto acls = ValueOf<::protos::ACLs>(**group, "ACLs");
+  auto acls = ValueOf<::protos::ACLs>(*group, "ACLs");
   (*acls.mutable_acls())[resource].set_policy_ref(policy);
-  PutValue(**group, "ACLs", acls);
+  PutValue(*group, "ACLs", acls);
   return {};
 }
 
@@ -102,8 +100,7 @@ Result<void> SetPolicy(Draft& draft, const std::string& path, const std::string&
   constexpr std::string_view kRoot = "/Channel/";
   if (!path.starts_with(kRoot) || path.ends_with('/'))
     return Fail(ErrorCode::kInvalid, "'{}' is no path of a policy, such as /Channel/Application/Org1MSP/Writers", path);
-  auto policy = rule.contains('(') ? ParseSignatureRule(rule) : ParseImplicitRule(rule);
-  if (!policy) return std::unexpected(policy.error());
+  GRAPEVINE_ASSIGN(auto&& policy, rule.contains('(') ? ParseSignatureRule(rule) : ParseImplicitRule(rule));
   ConfigGroup* group = &draft.channel;
   std::string name = path.substr(kRoot.size());
   for (std::size_t slash = name.find('/'); slash != std::string::npos; slash = name.find('/')) {
@@ -114,10 +111,10 @@ Result<void> SetPolicy(Draft& draft, const std::string& path, const std::string&
   }
   if (!group->policies().contains(name)) {
     draft.notes.push_back(path + " is a new policy, which has no effect until something refers to it");
-  } else if (IsSameRule(group->policies().at(name).policy(), *policy)) {
+  } else if (IsSameRule(group->policies().at(name).policy(), policy)) {
     return {};
   }
-  PutPolicy(*group, name, std::move(*policy));
+  PutPolicy(*group, name, std::move(policy));
   return {};
 }
 

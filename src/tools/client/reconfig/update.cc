@@ -144,11 +144,10 @@ Result<std::string> WrapUpdate(const SignedUpdate& update, const ClientUser& use
 
 Result<void> AddSignature(::common::ConfigUpdateEnvelope& envelope, const ClientUser& user) {
   std::string header = user.MakeSignatureHeader().SerializeAsString();
-  auto signature = user.Sign(header + envelope.config_update());
-  if (!signature) return std::unexpected(signature.error());
+  GRAPEVINE_ASSIGN(auto&& signature, user.Sign(header + envelope.config_update()));
   ::common::ConfigSignature& added = *envelope.add_signatures();
   added.set_signature_header(std::move(header));
-  added.set_signature(std::move(*signature));
+  added.set_signature(std::move(signature));
   return {};
 }
 

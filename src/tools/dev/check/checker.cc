@@ -238,10 +238,9 @@ void Checker::StartChecks() {
 
 Result<TransactionCheck::Task> Checker::Prepare(const Job& job) {
   const Transaction& transaction = *job.transaction;
-  auto parts = SplitIntoParts(*job.recording.proposal, *job.recording.execution);
-  if (!parts) return std::unexpected(parts.error());
+  GRAPEVINE_ASSIGN(auto&& parts, SplitIntoParts(*job.recording.proposal, *job.recording.execution));
   std::vector<BuiltChaincode> chaincodes;
-  for (const Part& part : *parts) {
+  for (const Part& part : parts) {
     const auto code = codes_.find(part.chaincode);
     const bool is_built = code != codes_.end() && (part.is_called || IsEditedSince(part.chaincode, transaction.began) ||
                                                    code->second.built.package_id == transaction.package_id);
@@ -260,7 +259,7 @@ Result<TransactionCheck::Task> Checker::Prepare(const Job& job) {
     const CallName& call = job.transaction->call;
     return job.is_query || (!causes_.contains(call.title()) && !IsAccepted(FindingKind::kNotDeterministic, call));
   };
-  return TransactionCheck::Task{.parts = std::move(*parts),
+  return TransactionCheck::Task{.parts = std::move(parts),
                                 .chaincodes = std::move(chaincodes),
                                 .earlier = std::move(earlier),
                                 .msp_id = world_.plan.peers[job.recording.peer].msp_id,

@@ -70,7 +70,7 @@ base::Result<void> WriteClockScript(const DevLayout& layout) {
   constexpr std::filesystem::perms kMode{0755};
   for (const char* program : {"compile", "check"}) {
     const std::string path = layout.builder() + "/bin/" + program;
-    if (auto put = PutFile(path, kClockScript, kMode); !put) return put;
+    GRAPEVINE_TRY(PutFile(path, kClockScript, kMode));
     std::error_code ignored;  // a copy of the folder may have lost the mode
     std::filesystem::permissions(path, kMode, ignored);
   }

@@ -47,9 +47,7 @@ Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
     return Fail(ErrorCode::kIo, "cannot make a temporary folder in '{}': {}", world.layout.own(), error.message());
   rpc::ServerOptions options;
   options.listener = base::Listener::kChaincodes;
-  auto server = rpc::GrpcServer::Listen(world.waiter.loop(), std::move(options));
-  if (!server) return std::unexpected(server.error());
-  server_ = std::move(*server);
+  GRAPEVINE_ASSIGN(server_, rpc::GrpcServer::Listen(world.waiter.loop(), std::move(options)));
   serving_ = server_->ServeStream(methods::kRegisterChaincode,
                                   [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
   const BuiltChaincode& built = task_.chaincode;

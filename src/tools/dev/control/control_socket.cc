@@ -54,9 +54,8 @@ Result<std::unique_ptr<ControlSocket>> ControlSocket::Listen(DevNetwork& network
   rpc::ServerOptions listening;
   listening.listen_address = "unix:" + network.setup().entry->socket();
   listening.listener = base::Listener::kDevSocket;
-  auto server = rpc::GrpcServer::Listen(network.world().waiter.loop(), std::move(listening));
-  if (!server) return std::unexpected(server.error());
-  return std::unique_ptr<ControlSocket>(new ControlSocket(network, std::move(options), std::move(*server)));
+  GRAPEVINE_ASSIGN(auto&& server, rpc::GrpcServer::Listen(network.world().waiter.loop(), std::move(listening)));
+  return std::unique_ptr<ControlSocket>(new ControlSocket(network, std::move(options), std::move(server)));
 }
 
 ControlSocket::ControlSocket(DevNetwork& network, Options options, std::unique_ptr<rpc::GrpcServer> server)
@@ -98,20 +97,18 @@ Result<void> ControlSocket::ServeNext() {
 }
 
 Result<std::string> ControlSocket::RevokeUser(const std::string& encoded) {
-  const auto request = DecodeUserRequest(encoded);
-  if (!request) return std::unexpected(request.error());
-  const auto revoked = network_.RevokeUser(*request);
-  if (!revoked) return std::unexpected(revoked.error());
-  return Tell(*revoked);
+  GRAPEVINE_ASSIGN(const auto& request, DecodeUserRequest(encoded));
+  GRAPEVINE_ASSIGN(const auto& revoked, network_.RevokeUser(request));
+  return Tell(revoked);
 }
 
 Result<std::string> ControlSocket::Save(const std::string& name) {
-  if (auto saved = network_.Save(name); !saved) return std::unexpected(saved.error());
+  GRAPEVINE_TRY(network_.Save(name));
   return Tell(fmt::format("Saved '{}' at height {}", name, DescribeHeights(network_)));
 }
 
 Result<std::string> ControlSocket::Restore(const std::string& name) {
-  if (auto restored = network_.Restore(name); !restored) return std::unexpected(restored.error());
+  GRAPEVINE_TRY(network_.Restore(name));
   return Tell(fmt::format("Restored '{}' at height {}", name, DescribeHeights(network_)));
 }
 
@@ -127,17 +124,15 @@ Result<std::string> ControlSocket::LoadState(const std::string& request) {
         },
         std::move(done));
   };
-  auto file = network_.world().waiter.For<StateFile>(parse, Waiter::kForever, "the file");
-  if (!file) return std::unexpected(file.error());
-  auto loaded =
-      LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"), std::move(file->entries));
-  if (!loaded) return std::unexpected(loaded.error());
-  if (!file->warning.empty()) {
-    (*loaded)["warning"] = file->warning;
+  GRAPEVINE_ASSIGN(auto&& file, network_.world().waiter.For<StateFile>(parse, Waiter::kForever, "the file"));
+  GRAPEVINE_ASSIGN(auto&& loaded, LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"),
+                                               std::move(file.entries)));
+  if (!file.warning.empty()) {
+    loaded["warning"] = file.warning;
     // The test libraries show the network's output, but not that of a command that succeeds.
-    network_.world().Say("Warning: state load: " + file->warning);
+    network_.world().Say("Warning: state load: " + file.warning);
   }
-  return CompactJson(*loaded);
+  return CompactJson(loaded);
 }
 
 Result<std::string> ControlSocket::ListPrivateKeys(const std::string& request) {
@@ -161,10 +156,9 @@ Result<std::string> ControlSocket::Hold(const std::string& /*request*/) {
 }
 
 Result<std::string> ControlSocket::Cut(const std::string& /*request*/) {
-  const auto cut = CutBlocks(network_.world(), network_.nodes());
-  if (!cut) return std::unexpected(cut.error());
+  GRAPEVINE_ASSIGN(const auto& cut, CutBlocks(network_.world(), network_.nodes()));
   auto blocks = nlohmann::json::array();
-  for (const CutBlock& block : *cut) {
+  for (const CutBlock& block : cut) {
     blocks.push_back({{"channel", block.channel}, {"number", block.number}, {"transactions", block.transactions}});
   }
   return CompactJson({{"blocks", blocks}});

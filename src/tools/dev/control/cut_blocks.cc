@@ -38,7 +38,7 @@ Result<std::vector<CutBlock>> CutBlocks(const DevWorld& world, const DevNodes& n
     blocks.push_back({.channel = channel, .number = chain.cut_height(), .transactions = chain.pending()});
     chain.Cut();
   }
-  if (auto committed = AwaitCommits(world, nodes); !committed) return std::unexpected(committed.error());
+  GRAPEVINE_TRY(AwaitCommits(world, nodes));
   return blocks;
 }
 
@@ -52,7 +52,7 @@ Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes, base::Du
       const std::string what =
           fmt::format("{} to commit block {} of channel {}", world.plan.peers[i].name, height - 1, channel);
       const base::Handle notes = NoteWhileWaiting(world.waiter.loop(), [&] { world.Say("Waiting for " + what); });
-      if (auto waited = world.waiter.Until(is_done, limit, what); !waited) return waited;
+      GRAPEVINE_TRY(world.waiter.Until(is_done, limit, what));
     }
   }
   return {};

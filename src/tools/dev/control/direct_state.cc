@@ -68,11 +68,10 @@ Result<StateOwner> FindStateOwner(const DevWorld& world, const DevNodes& nodes, 
   const auto read = [&](const std::string& key) {
     return endorsement::ValueOf(blocks.Get(validation::kLifecycleNamespace, key));
   };
-  const auto defined = chaincode::ReadDefinition(read, name);
-  if (!defined) return std::unexpected(defined.error());
-  if (!*defined)
+  GRAPEVINE_ASSIGN(const auto& defined, chaincode::ReadDefinition(read, name));
+  if (!defined)
     return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}'", Printable(name), channel);
-  owner.collections = (*defined)->parameters.collections;
+  owner.collections = defined->parameters.collections;
   return owner;
 }
 
@@ -121,16 +120,15 @@ class StateLoad {
 
   Result<void> Add(const StateFileEntry& entry) {
     if (world_.plan.has_couchdb_rules) {
-      if (auto suits = state::CheckCouchDb(entry.key, entry.value); !suits) return suits;
+      GRAPEVINE_TRY(state::CheckCouchDb(entry.key, entry.value));
     }
     if (entry.collection.empty()) {
       writes_.Write(owner_.chaincode, entry.key, entry.value);
       return {};
     }
     if (!holders_.contains(entry.collection)) {
-      auto holders = FindCollectionHolders(world_, owner_, entry.collection);
-      if (!holders) return std::unexpected(holders.error());
-      holders_.emplace(entry.collection, std::move(*holders));
+      GRAPEVINE_ASSIGN(auto&& holders, FindCollectionHolders(world_, owner_, entry.collection));
+      holders_.emplace(entry.collection, std::move(holders));
     }
     writes_.WritePrivate(owner_.chaincode, entry.collection, entry.key, entry.value, false);
     return {};
@@ -155,12 +153,11 @@ class StateLoad {
     for (const std::size_t i : owner_.peers) request.endorsers.push_back(&world_.keys.Of(world_.plan.peers[i]));
     auto message = ordering::ParseMessage(testnet::MakeTransaction(creator, request));
     if (!message) return Fail(ErrorCode::kInternal, "{}", message.error().info);
-    const auto chain = FindChain();
-    if (!chain) return std::unexpected(chain.error());
-    if (message->size() > (*chain)->max_message_bytes()) {
+    GRAPEVINE_ASSIGN(const auto& chain, FindChain());
+    if (message->size() > chain->max_message_bytes()) {
       return Fail(ErrorCode::kInvalid,
                   "a transaction would have {} bytes, and the channel's AbsoluteMaxBytes is {}; divide the file",
-                  message->size(), (*chain)->max_message_bytes());
+                  message->size(), chain->max_message_bytes());
     }
     return Transaction{testnet::MakeTransactionId(creator.nonce(), creator.creator()), std::move(*message),
                        std::move(sets.private_sets)};
@@ -172,12 +169,11 @@ class StateLoad {
     for (endorsement::PrivateSet& set : transaction.private_sets) {
       if (auto kept = GiveToMembers(id, set); !kept) return base::Wrap(kept.error(), "collection {}", set.collection);
     }
-    if (auto ordered = Order(std::move(transaction.message)); !ordered) return std::unexpected(ordered.error());
+    GRAPEVINE_TRY(Order(std::move(transaction.message)));
     if (auto committed = AwaitCommits(world_, nodes_, kLoadStepTimeout); !committed)
       return base::Wrap(committed.error(), "transaction {} is ordered", id);
-    const auto joined = FindServingChannel(nodes_, owner_.peers.front(), owner_.channel);
-    if (!joined) return std::unexpected(joined.error());
-    const auto place = (*joined)->follower()->blocks().FindValidated(id);
+    GRAPEVINE_ASSIGN(const auto& joined, FindServingChannel(nodes_, owner_.peers.front(), owner_.channel));
+    const auto place = joined->follower()->blocks().FindValidated(id);
     if (!place) return base::Wrap(place.error(), "transaction {} is ordered", id);
     const auto code = static_cast<std::uint8_t>(place->validation_code);
     if (code == 0) return place->block;
@@ -198,28 +194,25 @@ class StateLoad {
     const privatedata::EndorsedSet endorsed{set.chaincode, set.collection, base::Bytes(std::move(set.rwset)),
                                             base::Bytes(holders.config)};
     for (const std::size_t i : holders.peers) {
-      const auto joined = FindServingChannel(nodes_, i, owner_.channel);
-      if (!joined) return std::unexpected(joined.error());
+      GRAPEVINE_ASSIGN(const auto& joined, FindServingChannel(nodes_, i, owner_.channel));
       const auto keep = [&](auto done) {
-        return (*joined)->private_data()->Distribute(id, nodes_.height(owner_.channel), {endorsed}, std::move(done));
+        return joined->private_data()->Distribute(id, nodes_.height(owner_.channel), {endorsed}, std::move(done));
       };
-      if (auto kept = world_.waiter.For<void>(keep, kLoadStepTimeout, world_.plan.peers[i].name); !kept) return kept;
+      GRAPEVINE_TRY(world_.waiter.For<void>(keep, kLoadStepTimeout, world_.plan.peers[i].name));
     }
     return {};
   }
 
   Result<void> Order(ordering::Message message) {
-    const auto chain = FindChain();
-    if (!chain) return std::unexpected(chain.error());
+    GRAPEVINE_ASSIGN(const auto& chain, FindChain());
     const base::Handle hurry = nodes_.Hurry();
     const auto order = [&](auto done) {
-      (*chain)->Order(std::move(message), std::move(done));
+      chain->Order(std::move(message), std::move(done));
       return base::Handle();
     };
-    const auto answer = world_.waiter.For<ordering::Answer>(order, kLoadStepTimeout, "the orderer");
-    if (!answer) return std::unexpected(answer.error());
-    if (answer->ok()) return {};
-    return Fail(ErrorCode::kInvalid, "the orderer refuses the transaction: {}", answer->info);
+    GRAPEVINE_ASSIGN(const auto& answer, world_.waiter.For<ordering::Answer>(order, kLoadStepTimeout, "the orderer"));
+    if (answer.ok()) return {};
+    return Fail(ErrorCode::kInvalid, "the orderer refuses the transaction: {}", answer.info);
   }
 
   const DevWorld& world_;
@@ -244,17 +237,14 @@ Result<json> ScanPrivateKeys(const follower::JudgedState& held, const KeysQuesti
     bytes += key.size() + value.size();
     return true;
   };
-  const auto scanned =
-      held.ScanPrivate(question.chaincode, collection, std::max(question.prefix, question.start), {}, add);
-  if (!scanned) return std::unexpected(scanned.error());
+  GRAPEVINE_TRY(held.ScanPrivate(question.chaincode, collection, std::max(question.prefix, question.start), {}, add));
   for (json& entry : keys) {
-    const auto hashed =
-        held.Get(state::HashedNamespace(question.chaincode, collection), crypto::Sha256(entry.value("key", "")).view());
-    if (!hashed) return std::unexpected(hashed.error());
-    if (!*hashed) continue;
-    entry["block"] = (*hashed)->version.block;
-    entry["transaction"] = (*hashed)->version.transaction;
-    AddKeyPolicy((*hashed)->metadata, entry);
+    GRAPEVINE_ASSIGN(const auto& hashed, held.Get(state::HashedNamespace(question.chaincode, collection),
+                                                  crypto::Sha256(entry.value("key", "")).view()));
+    if (!hashed) continue;
+    entry["block"] = hashed->version.block;
+    entry["transaction"] = hashed->version.transaction;
+    AddKeyPolicy(hashed->metadata, entry);
   }
   return answer;
 }
@@ -263,9 +253,8 @@ Result<json> ScanPrivateKeys(const follower::JudgedState& held, const KeysQuesti
 
 Result<json> LoadDevState(const DevWorld& world, DevNodes& nodes, const std::string& channel,
                           const std::string& chaincode, StateFileEntries entries) {
-  auto owner = FindStateOwner(world, nodes, channel, chaincode);
-  if (!owner) return std::unexpected(owner.error());
-  StateLoad load(world, nodes, std::move(*owner));
+  GRAPEVINE_ASSIGN(auto&& owner, FindStateOwner(world, nodes, channel, chaincode));
+  StateLoad load(world, nodes, std::move(owner));
   const std::size_t count = entries.size();
   std::size_t deleted = 0;
   std::vector<StateLoad::Transaction> transactions;
@@ -275,16 +264,14 @@ Result<json> LoadDevState(const DevWorld& world, DevNodes& nodes, const std::str
     if (entries.front().value.empty()) ++deleted;
     entries.pop_front();
     if (!entries.empty() && (i + 1) % kMaxLoadedTogether != 0) continue;
-    auto sealed = load.Seal();
-    if (!sealed) return std::unexpected(sealed.error());
-    transactions.push_back(std::move(*sealed));
+    GRAPEVINE_ASSIGN(auto&& sealed, load.Seal());
+    transactions.push_back(std::move(sealed));
     if (entries.empty()) break;
     // The loop answers calls and pings meanwhile.
     const auto pause = [&](auto done) {
       return world.waiter.loop().After(kPauseOfLoad, [done = std::move(done)]() mutable { done(Result<void>()); });
     };
-    if (auto paused = world.waiter.For<void>(pause, kLoadStepTimeout, "the loop"); !paused)
-      return std::unexpected(paused.error());
+    GRAPEVINE_TRY(world.waiter.For<void>(pause, kLoadStepTimeout, "the loop"));
   }
   json answer = {{"written", count - deleted}, {"deleted", deleted}};
   for (std::size_t i = 0; i < transactions.size(); ++i) {
@@ -300,24 +287,21 @@ Result<json> LoadDevState(const DevWorld& world, DevNodes& nodes, const std::str
 Result<json> DescribePrivateKeys(const DevWorld& world, const DevNodes& nodes, const KeysQuestion& question,
                                  const std::string& collection, const std::string& organization) {
   // A client may have learnt of a commit from another peer.
-  if (auto committed = AwaitCommits(world, nodes); !committed) return std::unexpected(committed.error());
+  GRAPEVINE_TRY(AwaitCommits(world, nodes));
   const auto owner = FindStateOwner(world, nodes, question.channel, question.chaincode);
-  auto holders = owner ? FindCollectionHolders(world, *owner, collection) : std::unexpected(owner.error());
-  if (!holders) return std::unexpected(holders.error());
+  GRAPEVINE_ASSIGN(auto&& holders,
+                   owner ? FindCollectionHolders(world, *owner, collection) : std::unexpected(owner.error()));
   if (!organization.empty()) {
-    const auto named = FindDevOrganization(world.plan, organization);
-    if (!named) return std::unexpected(named.error());
-    std::erase_if(holders->peers, [&](std::size_t i) { return world.plan.peers[i].msp_id != (*named)->msp_id; });
-    if (holders->peers.empty())
-      return Fail(ErrorCode::kNotFound, "no peer of {} is a member of collection {}", (*named)->msp_id, collection);
+    GRAPEVINE_ASSIGN(const auto& named, FindDevOrganization(world.plan, organization));
+    std::erase_if(holders.peers, [&](std::size_t i) { return world.plan.peers[i].msp_id != named->msp_id; });
+    if (holders.peers.empty())
+      return Fail(ErrorCode::kNotFound, "no peer of {} is a member of collection {}", named->msp_id, collection);
   }
-  const auto joined = FindServingChannel(nodes, holders->peers.front(), question.channel);
-  if (!joined) return std::unexpected(joined.error());
-  const follower::Follower& follower = *(*joined)->follower();
-  const auto sets = (*joined)->private_data()->reader().PinnedAt(follower.shown().height);
-  const auto held = privatedata::HeldState(follower.shown_blocks(), sets).Freeze();
-  if (!held) return std::unexpected(held.error());
-  auto keys = ScanPrivateKeys(**held, question, collection);
+  GRAPEVINE_ASSIGN(const auto& joined, FindServingChannel(nodes, holders.peers.front(), question.channel));
+  const follower::Follower& follower = *joined->follower();
+  const auto sets = joined->private_data()->reader().PinnedAt(follower.shown().height);
+  GRAPEVINE_ASSIGN(const auto& held, privatedata::HeldState(follower.shown_blocks(), sets).Freeze());
+  auto keys = ScanPrivateKeys(*held, question, collection);
   if (const auto remedy = keys ? "" : FindRemedy(keys.error().message); !remedy.empty())
     return Fail(keys.error().code, "{}; {}", keys.error().message, remedy);
   return keys;
@@ -326,9 +310,8 @@ Result<json> DescribePrivateKeys(const DevWorld& world, const DevNodes& nodes, c
 Result<protos::CollectionConfigPackage> ReadCommittedCollections(const DevWorld& world, const DevNodes& nodes,
                                                                  const std::string& channel,
                                                                  const std::string& chaincode) {
-  auto owner = FindStateOwner(world, nodes, channel, chaincode);
-  if (!owner) return std::unexpected(owner.error());
-  return std::move(owner->collections);
+  GRAPEVINE_ASSIGN(auto&& owner, FindStateOwner(world, nodes, channel, chaincode));
+  return std::move(owner.collections);
 }
 
 }  // namespace grapevine::app

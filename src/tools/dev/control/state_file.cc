@@ -253,13 +253,11 @@ Result<StateFile> ParseStateFile(std::string text, const std::string& collection
                 base::Trim(text).starts_with('{') ? "" : "; the commands of `state` print such a file with --json");
   }
   std::string().swap(text);
-  auto warning = ConvertToList(file);
-  if (!warning) return std::unexpected(warning.error());
-  const auto own_collection = file.has_list ? ReadListHead(file.top) : std::string();
-  if (!own_collection) return std::unexpected(own_collection.error());
+  GRAPEVINE_ASSIGN(auto&& warning, ConvertToList(file));
+  GRAPEVINE_ASSIGN(const auto& own_collection, file.has_list ? ReadListHead(file.top) : std::string());
   StateFileEntries entries;
   while (file.has_list ? !file.listed.empty() : !file.top.empty()) {
-    StateFileEntry& entry = entries.emplace_back(StateFileEntry{collection.empty() ? *own_collection : collection});
+    StateFileEntry& entry = entries.emplace_back(StateFileEntry{collection.empty() ? own_collection : collection});
     Result<void> read =
         file.has_list ? ReadListedEntry(file.listed.front(), entry) : ReadPlainEntry(file.top.front(), entry);
     if (read && entry.key.empty()) read = Fail(ErrorCode::kInvalid, "it needs a key that is not empty");
@@ -270,7 +268,7 @@ Result<StateFile> ParseStateFile(std::string text, const std::string& collection
     return Fail(ErrorCode::kInvalid, "{}: an earlier entry has the same key: remove one of them",
                 NameStateEntry(*repeated, entries[*repeated].key));
   }
-  return StateFile{std::move(entries), std::move(*warning)};
+  return StateFile{std::move(entries), std::move(warning)};
 }
 
 }  // namespace grapevine::app

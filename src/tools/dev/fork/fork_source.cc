@@ -55,23 +55,20 @@ std::string ForkSource::snapshot() const { return state_->snapshot(); }
 
 Result<DevPlan> ForkSource::Plan(const ForkWishes& wishes, const std::vector<DevChannel>& planned) {
   const auto profile = wishes.choose_peer();
-  auto peer = profile ? PeerClient::Connect(waiter_, workers_, *profile) : std::unexpected(profile.error());
-  if (!peer) return std::unexpected(peer.error());
-  peer_ = std::move(*peer);
-  const auto channel = wishes.channel.empty() ? ChooseForkedChannel(*peer_, planned) : wishes.channel;
-  if (!channel) return std::unexpected(channel.error());
-  const RemoteBlocks blocks(*peer_, *channel);
+  GRAPEVINE_ASSIGN(peer_,
+                   profile ? PeerClient::Connect(waiter_, workers_, *profile) : std::unexpected(profile.error()));
+  GRAPEVINE_ASSIGN(const auto& channel, wishes.channel.empty() ? ChooseForkedChannel(*peer_, planned) : wishes.channel);
+  const RemoteBlocks blocks(*peer_, channel);
   const auto info = blocks.ReadInfo();
-  const auto first = info ? blocks.FindFirstBlock() : std::unexpected(info.error());
-  if (!first) return std::unexpected(first.error());
-  if (*first > 0) {
+  GRAPEVINE_ASSIGN(const auto& first, info ? blocks.FindFirstBlock() : std::unexpected(info.error()));
+  if (first > 0) {
     return Fail(ErrorCode::kNotFound,
                 "{} began with a snapshot, and lacks the blocks below {}: name a peer that has all blocks, or begin "
                 "with a snapshot of this one and --state",
-                profile->address, *first);
+                profile->address, first);
   }
   fork_ = {.peer = profile->address,
-           .channel = *channel,
+           .channel = channel,
            .block = wishes.block.value_or(info->height - 1),
            .has_private_data = wishes.with_private_data};
   auto plan = PlanAfterBlock(blocks, fork_.block);
@@ -83,15 +80,13 @@ Result<void> ForkSource::Fetch(const DevWorld& world) {
   const std::string folder = ForkFolder(world.layout);
   folder_ =
       base::Handle([folder] { static_cast<void>(runtime::RemoveFolder(folder)); });  // The next start tries again.
-  if (auto made = world.files.MakeFolder(folder); !made) return made;
+  GRAPEVINE_TRY(world.files.MakeFolder(folder));
   std::error_code error;
   std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
   if (error) return Fail(ErrorCode::kIo, "cannot keep other users out of '{}': {}", folder, error.message());
-  auto state =
-      ForkedState::Open(world.files, folder, fork_.channel,
-                        world.plan.has_couchdb_rules ? state::StateDatabase::kCouchDb : state::StateDatabase::kLevelDb);
-  if (!state) return std::unexpected(state.error());
-  state_ = std::move(*state);
+  GRAPEVINE_ASSIGN(state_, ForkedState::Open(world.files, folder, fork_.channel,
+                                             world.plan.has_couchdb_rules ? state::StateDatabase::kCouchDb
+                                                                          : state::StateDatabase::kLevelDb));
   Result<void> done = ReadBlocks(world);
   peer_.reset();
   if (done) done = WriteSnapshot(world);
@@ -126,7 +121,7 @@ Result<void> ForkSource::ReadBlocks(const DevWorld& world) {
     for (const auto& [index, sets] : block.private_data) bytes += sets.size();
     if (bytes < group_end && number < fork_.block) return true;
     group_end = bytes + kForkGroupBytes;
-    if (auto applied = AwaitApplied(); !applied) return std::unexpected(applied.error());
+    GRAPEVINE_TRY(AwaitApplied());
     const auto outcome = std::make_shared<std::promise<Result<void>>>();
     applied_ = outcome->get_future();
     auto apply = [this, outcome, blocks = std::exchange(group, {})] {
@@ -148,9 +143,9 @@ Result<void> ForkSource::WriteSnapshot(const DevWorld& world) {
   const auto finish = [this](auto done) {
     return workers_.Run(base::WorkKind::kBlock, [this] { return state_->Finish(stop_.get_token()); }, std::move(done));
   };
-  const auto collections = waiter_.For<ForkedState::PrivateKeysByCollection>(finish, Waiter::kForever, "the disk");
-  if (!collections) return std::unexpected(collections.error());
-  for (const auto& [name, keys] : *collections) {
+  GRAPEVINE_ASSIGN(const auto& collections,
+                   waiter_.For<ForkedState::PrivateKeysByCollection>(finish, Waiter::kForever, "the disk"));
+  for (const auto& [name, keys] : collections) {
     if (keys.lacking == 0) continue;
     world.Say(fmt::format(
         "Warning: the fork lacks {} of {} values of collection {} of {}, so reading them and all queries of it fail: "

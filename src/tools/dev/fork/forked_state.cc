@@ -85,13 +85,13 @@ ForkedState::ForkedState(base::FileSystem& files, std::string folder, follower::
 Result<std::unique_ptr<ForkedState>> ForkedState::Open(base::FileSystem& files, const std::string& folder,
                                                        std::string channel, state::StateDatabase database) {
   auto index = runtime::LevelDbIndex::Open(folder + "/state");
-  auto values = index ? runtime::LevelDbIndex::Open(folder + "/private") : std::unexpected(index.error());
-  if (!values) return std::unexpected(values.error());
+  GRAPEVINE_ASSIGN(auto&& values,
+                   index ? runtime::LevelDbIndex::Open(folder + "/private") : std::unexpected(index.error()));
   follower::SnapshotInfo info;
   info.channel = std::move(channel);
   info.database = database;
   std::unique_ptr<ForkedState> state(
-      new ForkedState(files, folder, std::move(info), std::move(*index), std::move(*values)));
+      new ForkedState(files, folder, std::move(info), std::move(*index), std::move(values)));
   auto opened = state->store_.Open();
   if (opened) opened = files.MakeFolder(state->snapshot());
   if (!opened) return std::unexpected(opened.error());
@@ -102,25 +102,24 @@ Result<void> ForkedState::Apply(const std::vector<RemoteBlock>& blocks) {
   base::IndexBatch delivered;
   for (const RemoteBlock& block : blocks) {
     const auto parsed = validation::PreparedBlock::ParseValidated(block.bytes);
-    auto changes = parsed ? validator_.Replay(parsed->block) : std::unexpected(parsed.error());
-    if (!changes) return std::unexpected(changes.error());
+    GRAPEVINE_ASSIGN(auto&& changes, parsed ? validator_.Replay(parsed->block) : std::unexpected(parsed.error()));
     for (const ByteView transaction : block.view.transactions) {
       const std::string id = ledger::TransactionId(transaction);
-      if (auto added = id.empty() ? Result<void>() : ids_.Add(id); !added) return added;
+      GRAPEVINE_TRY(id.empty() ? Result<void>() : ids_.Add(id));
     }
     for (const auto& [index, sets] : block.private_data) {
-      if (index < changes->codes.size() && changes->codes[index] == 0) AddDeliveredWrites(sets, delivered);
+      if (index < changes.codes.size() && changes.codes[index] == 0) AddDeliveredWrites(sets, delivered);
     }
-    NoteCollections(*changes);
+    NoteCollections(changes);
     info_.previous_block_hash = block.view.header.previous_hash;
-    pending_.Apply(*changes);
-    changes->updates.clear();
-    changes->expired.clear();
-    changes->history = {};  // A snapshot has none.
-    pending_blocks_.push_back(std::move(*changes));
+    pending_.Apply(changes);
+    changes.updates.clear();
+    changes.expired.clear();
+    changes.history = {};  // A snapshot has none.
+    pending_blocks_.push_back(std::move(changes));
     pending_bytes_ += block.bytes.size();
   }
-  if (auto written = pending_bytes_ < kForkPendingBytes ? Result<void>() : WritePending(); !written) return written;
+  GRAPEVINE_TRY(pending_bytes_ < kForkPendingBytes ? Result<void>() : WritePending());
   return values_->Write(delivered, /*sync=*/false);
 }
 
@@ -150,10 +149,8 @@ void ForkedState::NoteCollections(const state::BlockChanges& changes) {
 }
 
 Result<ForkedState::PrivateKeysByCollection> ForkedState::Finish(const std::stop_token& stop) {
-  if (auto stored = WritePending(); !stored) return std::unexpected(stored.error());
-  const auto written = follower::WriteSnapshotOfState(files_, snapshot(), info_, store_, ids_, collections_, stop);
-  if (!written) return std::unexpected(written.error());
-  info_ = *written;
+  GRAPEVINE_TRY(WritePending());
+  GRAPEVINE_ASSIGN(info_, follower::WriteSnapshotOfState(files_, snapshot(), info_, store_, ids_, collections_, stop));
   return ProvePrivateValues(stop);
 }
 
@@ -170,17 +167,16 @@ Result<ForkedState::PrivateKeysByCollection> ForkedState::ProvePrivateValues(con
     const privatedata::SetPlace place{hashed.version.block, hashed.version.transaction, name_space.substr(0, end),
                                       name_space.substr(end + mark.size())};
     if (place.chaincode == validation::kLifecycleNamespace) return {};
-    const auto write = values_->Get(DeliveredWriteKey(name_space, key_hash));
-    if (!write) return std::unexpected(write.error());
+    GRAPEVINE_ASSIGN(const auto& write, values_->Get(DeliveredWriteKey(name_space, key_hash)));
     PrivateKeys& keys = counts[privatedata::CollectionOf(place)];
     ++keys.live;
-    if (!*write || crypto::Sha256(ledger::BytesField(**write, kValueOfWrite)).view() != hashed.value) {
+    if (!write || crypto::Sha256(ledger::BytesField(*write, kValueOfWrite)).view() != hashed.value) {
       ++keys.lacking;
       return {};
     }
-    const ByteView key = ledger::BytesField(**write, kKeyOfWrite);
-    batch.Put(std::string(kProvedWrite).append(privatedata::PlaceKey(place)).append(key), **write);
-    return WriteIfLarge(*values_, batch, bytes, (*write)->size() + name_space.size());
+    const ByteView key = ledger::BytesField(*write, kKeyOfWrite);
+    batch.Put(std::string(kProvedWrite).append(privatedata::PlaceKey(place)).append(key), *write);
+    return WriteIfLarge(*values_, batch, bytes, write->size() + name_space.size());
   };
   Result<void> done;
   if (info_.files.contains(std::string(follower::kHashedStatePair) + ".data"))

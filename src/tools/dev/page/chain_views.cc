@@ -142,25 +142,20 @@ Result<json> ViewNewestTransactions(const BrowsedLedger& ledger) {
   // This route has never shown private data, and its bounds are older than those of the views.
   const BrowsedLedger newest{.blocks = ledger.blocks,
                              .bounds = {.rows = 200, .detail_rows = 100, .read_bytes = 64UL << 20}};
-  auto answer = WalkTransactions(newest, {}, &TransactionDescriber::Describe);
-  if (!answer) return answer;
-  return std::move((*answer)["rows"]);
+  GRAPEVINE_ASSIGN(auto&& answer, WalkTransactions(newest, {}, &TransactionDescriber::Describe));
+  return std::move(answer["rows"]);
 }
 
 Result<json> ViewWhole(const BrowsedLedger& ledger, const LedgerQuestion& question) {
-  const auto place = FindAskedPlace(ledger, question);
-  if (!place) return std::unexpected(place.error());
-  return DescribeTransactionAt(ledger.blocks, question.channel, *place, true, ledger.conflict_sources());
+  GRAPEVINE_ASSIGN(const auto& place, FindAskedPlace(ledger, question));
+  return DescribeTransactionAt(ledger.blocks, question.channel, place, true, ledger.conflict_sources());
 }
 
 Result<json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& question) {
-  const auto place = FindAskedPlace(ledger, question);
-  if (!place) return std::unexpected(place.error());
-  const auto block = BrowsedBlock::ReadAt(ledger.blocks, *place);
-  if (!block) return std::unexpected(block.error());
-  const validation::Transaction transaction =
-      validation::ParseTransaction(block->view.transactions[place->transaction]);
-  return TransactionDescriber(ledger).Describe(transaction, *place, block->code(place->transaction));
+  GRAPEVINE_ASSIGN(const auto& place, FindAskedPlace(ledger, question));
+  GRAPEVINE_ASSIGN(const auto& block, BrowsedBlock::ReadAt(ledger.blocks, place));
+  const validation::Transaction transaction = validation::ParseTransaction(block.view.transactions[place.transaction]);
+  return TransactionDescriber(ledger).Describe(transaction, place, block.code(place.transaction));
 }
 
 }  // namespace grapevine::app

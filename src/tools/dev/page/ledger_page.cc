@@ -110,10 +110,9 @@ base::Handle AnswerView(const LedgerPageSources& page, const LedgerView& view, c
 
 // The answer has no rows if the peer keeps no indexes for the chaincode.
 Result<json> DescribePackageIndexes(const LedgerPageSources& page, const HttpRequest& request) {
-  const auto peer = ChooseBrowsedPeer(page, request);
-  if (!peer) return std::unexpected(peer.error());
+  GRAPEVINE_ASSIGN(const auto& peer, ChooseBrowsedPeer(page, request));
   const node::ChannelChaincodes* const chaincodes =
-      peer->peer->FindChaincodes(EntryOrEmpty(request.arguments, "channel"));
+      peer.peer->FindChaincodes(EntryOrEmpty(request.arguments, "channel"));
   const auto indexes =
       chaincodes == nullptr ? nullptr : chaincodes->FindIndexes(EntryOrEmpty(request.arguments, "chaincode"));
   if (indexes == nullptr) return json::object();
@@ -176,25 +175,23 @@ json DescribePageUsers(const DevWorld& world, const std::string& channel) {
 
 // A user calls the own organisation's peer, or `fallback` in a channel that the plan does not have.
 Result<ClientProfile> ProfileOfCaller(const DevWorld& world, const PageCall& call, const DevNode& fallback) {
-  const auto organization = FindDevOrganization(world.plan, call.msp_id);
-  if (!organization) return std::unexpected(organization.error());
-  if (std::ranges::count(UsersWithFolders(world.layout, **organization), call.user) == 0) {
-    return Fail(ErrorCode::kNotFound, "{} has no user '{}'", (*organization)->msp_id, Printable(call.user));
+  GRAPEVINE_ASSIGN(const auto& organization, FindDevOrganization(world.plan, call.msp_id));
+  if (std::ranges::count(UsersWithFolders(world.layout, *organization), call.user) == 0) {
+    return Fail(ErrorCode::kNotFound, "{} has no user '{}'", organization->msp_id, Printable(call.user));
   }
   const auto planned = std::ranges::find(world.plan.channels, call.request.channel, &DevChannel::name);
   const DevNode& peer =
-      planned == world.plan.channels.end() ? fallback : world.plan.PeerFor((*organization)->msp_id, *planned);
-  return DevProfile(world.layout, world.plan, peer, **organization, call.user);
+      planned == world.plan.channels.end() ? fallback : world.plan.PeerFor(organization->msp_id, *planned);
+  return DevProfile(world.layout, world.plan, peer, *organization, call.user);
 }
 
 Result<json> ViewMetadata(const std::map<std::string, std::string>& folders, const LedgerQuestion& question,
                           PeerClient& peer) {
-  const auto text = peer.Propose({.channel = question.channel,
-                                  .chaincode = question.chaincode,
-                                  .arguments = {"org.hyperledger.fabric:GetMetadata"},
-                                  .transient = {{kUnloggedCallKey, ""}}});
-  if (!text) return std::unexpected(text.error());
-  return json{{"text", NameParameters(*text, EntryOrEmpty(folders, question.chaincode.c_str()))}};
+  GRAPEVINE_ASSIGN(const auto& text, peer.Propose({.channel = question.channel,
+                                                   .chaincode = question.chaincode,
+                                                   .arguments = {"org.hyperledger.fabric:GetMetadata"},
+                                                   .transient = {{kUnloggedCallKey, ""}}}));
+  return json{{"text", NameParameters(text, EntryOrEmpty(folders, question.chaincode.c_str()))}};
 }
 
 Result<json> DescribeCallInput(const CallLog& calls, const std::string& number) {
@@ -217,30 +214,26 @@ Result<json> SendPageCall(const PageCall& call, bool is_held, PeerClient& peer) 
     return result.size() <= max_bytes && IsText(result) ? result : ShownValue(result, max_bytes);
   };
   if (!call.submits) {
-    const auto result = peer.Evaluate(call.request);
-    if (!result) return std::unexpected(result.error());
-    return json{{"result", shown(*result)}};
+    GRAPEVINE_ASSIGN(const auto& result, peer.Evaluate(call.request));
+    return json{{"result", shown(result)}};
   }
   if (is_held) {
-    const auto submitted = peer.SubmitWithoutWaiting(call.request);
-    if (!submitted) return std::unexpected(submitted.error());
-    return json{{"result", shown(submitted->result)}, {"id", submitted->id}};
+    GRAPEVINE_ASSIGN(const auto& submitted, peer.SubmitWithoutWaiting(call.request));
+    return json{{"result", shown(submitted.result)}, {"id", submitted.id}};
   }
-  const auto committed = peer.Submit(call.request);
-  if (!committed) return std::unexpected(committed.error());
-  return json{{"result", shown(committed->result)},
-              {"id", committed->id},
-              {"block", committed->block},
-              {"codeName", validation::CodeName(static_cast<std::uint8_t>(committed->code))}};
+  GRAPEVINE_ASSIGN(const auto& committed, peer.Submit(call.request));
+  return json{{"result", shown(committed.result)},
+              {"id", committed.id},
+              {"block", committed.block},
+              {"codeName", validation::CodeName(static_cast<std::uint8_t>(committed.code))}};
 }
 
 void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRoutes& routes) {
   const DevWorld& world = page->world;
   const auto add = [&](const char* name, auto answer) {
     routes.AddJob(name, [&world, page, answer](const auto& request, const auto& question) -> Result<PeerJob> {
-      const auto peer = ChooseBrowsedPeer(*page, request);
-      if (!peer) return std::unexpected(peer.error());
-      const DevNode& node = world.plan.peers[world.plan.PeerIndex(peer->name)];
+      GRAPEVINE_ASSIGN(const auto& peer, ChooseBrowsedPeer(*page, request));
+      const DevNode& node = world.plan.peers[world.plan.PeerIndex(peer.name)];
       return PeerJob{DevProfile(world.layout, world.plan, node, world.plan.organization(node.msp_id), kDevAdmin),
                      std::bind_front(answer, question)};
     });
@@ -257,12 +250,11 @@ void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRou
   });
   const auto send = [&world, page](const HttpRequest& request, const LedgerQuestion& question) -> Result<PeerJob> {
     const auto peer = ChooseBrowsedPeer(*page, request);
-    auto call = peer ? ParsePageCall(request.body) : std::unexpected(peer.error());
-    if (!call) return std::unexpected(call.error());
-    call->request.channel = question.channel;
-    const auto profile = ProfileOfCaller(world, *call, world.plan.peers[world.plan.PeerIndex(peer->name)]);
-    if (!profile) return std::unexpected(profile.error());
-    return PeerJob{*profile, std::bind_front(SendPageCall, std::move(*call), page->held().has_value())};
+    GRAPEVINE_ASSIGN(auto&& call, peer ? ParsePageCall(request.body) : std::unexpected(peer.error()));
+    call.request.channel = question.channel;
+    GRAPEVINE_ASSIGN(const auto& profile,
+                     ProfileOfCaller(world, call, world.plan.peers[world.plan.PeerIndex(peer->name)]));
+    return PeerJob{profile, std::bind_front(SendPageCall, std::move(call), page->held().has_value())};
   };
   routes.AddJob("send", send, "POST");
 }

@@ -56,9 +56,7 @@ Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::stri
     *member = number.value_or(0);
   }
   for (const auto& [name, member] : {std::pair("key", &question.key), std::pair("start", &question.start)}) {
-    auto key = ParseTypedKey(argument(name));
-    if (!key) return std::unexpected(key.error());
-    *member = std::move(*key);
+    GRAPEVINE_ASSIGN(*member, ParseTypedKey(argument(name)));
   }
   // A user who searches may type a backslash that stands for itself.
   question.text = ParseTypedKey(question.text).value_or(question.text);

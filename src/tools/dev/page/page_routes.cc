@@ -36,9 +36,7 @@ struct PageSession {
       auto answer = job.run(*peer);
       if (answer || answer.error().code != base::ErrorCode::kUnavailable) return answer;
     }
-    auto connected = PeerClient::Connect(waiter, workers, job.profile);
-    if (!connected) return std::unexpected(connected.error());
-    peer = std::move(*connected);
+    GRAPEVINE_ASSIGN(peer, PeerClient::Connect(waiter, workers, job.profile));
     return job.run(*peer);
   }
 

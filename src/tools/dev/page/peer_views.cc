@@ -25,17 +25,16 @@ Result<json> ViewDefinitions(const LedgerQuestion& question, PeerClient& peer) {
 
 Result<json> ViewMembers(const LedgerQuestion& question, PeerClient& peer) {
   const std::string& channel = question.channel;
-  const auto bytes =
-      peer.Propose({.channel = channel, .chaincode = "cscc", .arguments = {"GetChannelConfig", channel}});
-  if (!bytes) return std::unexpected(bytes.error());
-  const auto config = msp::ChannelConfig::FromEnvelope(channel, wire::FieldWriter().Bytes(1, *bytes).Take());
-  if (!config) return std::unexpected(config.error());
-  json answer = {{"consensus", (*config)->consensus_type()}, {"rows", json::array()}};
+  GRAPEVINE_ASSIGN(const auto& bytes,
+                   peer.Propose({.channel = channel, .chaincode = "cscc", .arguments = {"GetChannelConfig", channel}}));
+  GRAPEVINE_ASSIGN(const auto& config,
+                   msp::ChannelConfig::FromEnvelope(channel, wire::FieldWriter().Bytes(1, bytes).Take()));
+  json answer = {{"consensus", config->consensus_type()}, {"rows", json::array()}};
   // Discovery may be off, or refuse a user who can only read. The configuration is shown all the same.
   const auto discovered = peer.DiscoverPeers(channel);
   if (!discovered) answer["discoveryError"] = Printable(discovered.error().message);
   const auto peers = discovered.value_or(std::vector<DiscoveredPeer>());
-  for (const auto& [msp_id, organization] : (*config)->application_organizations()) {
+  for (const auto& [msp_id, organization] : config->application_organizations()) {
     json& row = answer["rows"].emplace_back(json{{"mspId", msp_id}});
     for (const msp::AnchorPeer& anchor : organization.anchor_peers)
       row["anchors"].push_back(fmt::format("{}:{}", anchor.host, anchor.port));
@@ -44,8 +43,8 @@ Result<json> ViewMembers(const LedgerQuestion& question, PeerClient& peer) {
         row["peers"].push_back({{"endpoint", Printable(live.endpoint)}, {"height", live.height}});
     }
   }
-  for (const auto& [unused, organization] : (*config)->orderer_organizations()) {
-    const auto& addresses = organization.addresses.empty() ? (*config)->orderer_addresses() : organization.addresses;
+  for (const auto& [unused, organization] : config->orderer_organizations()) {
+    const auto& addresses = organization.addresses.empty() ? config->orderer_addresses() : organization.addresses;
     answer["rows"].push_back({{"mspId", organization.msp_id}, {"orderers", addresses}});
   }
   return answer;
@@ -82,10 +81,9 @@ Result<json> ViewQuery(const LedgerQuestion& question, PeerClient& peer) {
     }
     answer = std::move(found);
   };
-  const auto asked =
-      AskState(peer, question.channel,
-               {"Query", question.chaincode, question.query, question.bookmark, std::to_string(bounds.rows)}, read);
-  if (!asked) return std::unexpected(asked.error());
+  GRAPEVINE_TRY(AskState(peer, question.channel,
+                         {"Query", question.chaincode, question.query, question.bookmark, std::to_string(bounds.rows)},
+                         read));
   return answer;
 }
 

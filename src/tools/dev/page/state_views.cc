@@ -132,9 +132,9 @@ Result<json> ListHeldKeys(const BrowsedLedger& ledger, const LedgerQuestion& que
   if (!answer) return answer;
   // The versions are read afterwards, because a scan must not use the state.
   for (std::size_t i = 0; i < listed.size(); ++i) {
-    const auto hashed = (*held)->KeyOf(question.chaincode, question.collection, crypto::Sha256(listed[i]).view());
-    if (!hashed) return std::unexpected(hashed.error());
-    if (*hashed) (*answer)["rows"][i]["version"] = PlaceText({(*hashed)->block, (*hashed)->transaction});
+    GRAPEVINE_ASSIGN(const auto& hashed,
+                     (*held)->KeyOf(question.chaincode, question.collection, crypto::Sha256(listed[i]).view()));
+    if (hashed) (*answer)["rows"][i]["version"] = PlaceText({hashed->block, hashed->transaction});
   }
   if (answer->contains("next")) (*answer)["next"] = std::string(kHeldKeyMark) + answer->value("next", "");
   return answer;
@@ -196,13 +196,12 @@ Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, 
   Result<void> scanned;
   const state::Version newest = question.from.value_or(state::Version{.block = ledger.blocks.height()});
   if (ledger.remote != nullptr) {
-    const auto history = ledger.blocks.ReadHistory(question.chaincode, question.key);
-    if (!history) return std::unexpected(history.error());
-    if (!history->is_complete) {
+    GRAPEVINE_ASSIGN(const auto& history, ledger.blocks.ReadHistory(question.chaincode, question.key));
+    if (!history.is_complete) {
       answer["historyError"] = fmt::format("The peer gives only the newest {} changes. Older ones were not searched.",
-                                           history->changes.size());
+                                           history.changes.size());
     }
-    for (const validation::KeyChange& change : history->changes) {
+    for (const validation::KeyChange& change : history.changes) {
       if (change.version > newest) continue;
       if (!take(change.version)) break;
       ledger.remote->Expect(change.version.block);
@@ -220,13 +219,12 @@ Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, 
 Result<json> ListKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& question, ByteView key_hash,
                             PrivateWrites& writes) {
   json answer = {{"rows", json::array()}};
-  const auto places = FindKeyChanges(ledger, question, key_hash, answer);
-  if (!places) return std::unexpected(places.error());
+  GRAPEVINE_ASSIGN(const auto& places, FindKeyChanges(ledger, question, key_hash, answer));
   TransactionDescriber describer(ledger);
   std::optional<BrowsedBlock> block;
   std::size_t read_bytes = 0;
-  for (std::size_t i = 0; i < places->size(); ++i) {
-    const state::Version& place = (*places)[i];
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const state::Version& place = places[i];
     if (i == std::min(ledger.bounds.rows, ledger.bounds.read_blocks) || read_bytes >= ledger.bounds.read_bytes ||
         (i > 0 && (writes.is_exhausted() || ledger.PausesAt(place.block)))) {
       answer["next"] = PlaceText(place);
@@ -234,9 +232,7 @@ Result<json> ListKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& q
     }
     if (place.block < ledger.blocks.first_block()) continue;  // private data can be older than a snapshot
     if (!block || block->view.header.number != place.block) {
-      auto read = BrowsedBlock::Read(ledger.blocks, place.block);
-      if (!read) return std::unexpected(read.error());
-      block = std::move(*read);
+      GRAPEVINE_ASSIGN(block, BrowsedBlock::Read(ledger.blocks, place.block));
       read_bytes += block->bytes.size();
     }
     if (place.transaction >= block->codes.size() || block->code(place.transaction) != 0) continue;
@@ -265,11 +261,10 @@ Result<void> SearchKeys(const BrowsedLedger& ledger, const std::string& chaincod
   };
   const std::string key_hash = crypto::Sha256(text).ToString();
   for (const std::string& collection : BrowsedCollections(ledger, chaincode)) {
-    const auto hashed = ledger.blocks.Get(state::HashedNamespace(chaincode, collection), key_hash);
-    if (!hashed) return std::unexpected(hashed.error());
-    if (!*hashed) continue;
-    const auto value = PrivateWrites(ledger, text).FindCurrent(chaincode, collection, key_hash, **hashed);
-    add(text, value ? ShownValue(*value, bounds.row_value_bytes) : kNotHeld, (*hashed)->version)["collection"] =
+    GRAPEVINE_ASSIGN(const auto& hashed, ledger.blocks.Get(state::HashedNamespace(chaincode, collection), key_hash));
+    if (!hashed) continue;
+    const auto value = PrivateWrites(ledger, text).FindCurrent(chaincode, collection, key_hash, *hashed);
+    add(text, value ? ShownValue(*value, bounds.row_value_bytes) : kNotHeld, hashed->version)["collection"] =
         collection;
   }
   for (const std::string& prefix : {text, '\0' + text}) {
@@ -285,20 +280,18 @@ Result<void> SearchKeys(const BrowsedLedger& ledger, const std::string& chaincod
 
 // Goes through the chaincodes until the answer is full or overdue.
 Result<void> SearchChaincodes(const BrowsedLedger& ledger, const LedgerQuestion& question, json& answer) {
-  auto chaincodes = ledger.blocks.Chaincodes();
-  if (!chaincodes) return std::unexpected(chaincodes.error());
-  std::ranges::sort(*chaincodes);
+  GRAPEVINE_ASSIGN(auto&& chaincodes, ledger.blocks.Chaincodes());
+  std::ranges::sort(chaincodes);
   std::size_t read_bytes = 0;
   bool pauses = false;
-  for (const std::string& chaincode : *chaincodes) {
+  for (const std::string& chaincode : chaincodes) {
     if (chaincode < question.chaincode) continue;
     if (pauses) {
       answer["next"] = chaincode;
       answer["notSearched"].push_back("the keys of " + Printable(chaincode) + " and later chaincodes");
       break;
     }
-    if (auto searched = SearchKeys(ledger, chaincode, question.text, read_bytes, answer["keys"]); !searched)
-      return searched;
+    GRAPEVINE_TRY(SearchKeys(ledger, chaincode, question.text, read_bytes, answer["keys"]));
     if (answer["keys"].size() >= ledger.bounds.rows || read_bytes >= ledger.bounds.read_bytes) answer["more"] = true;
     pauses = answer.contains("more") || (ledger.remote != nullptr && ledger.remote->is_overdue());
   }
@@ -308,10 +301,9 @@ Result<void> SearchChaincodes(const BrowsedLedger& ledger, const LedgerQuestion&
 }  // namespace
 
 Result<json> ViewChaincodes(const BrowsedLedger& ledger, const LedgerQuestion& question) {
-  const auto names = ledger.blocks.Chaincodes();
-  if (!names) return std::unexpected(names.error());
-  const std::string chosen = question.chaincode.empty() && !names->empty() ? names->front() : question.chaincode;
-  return json{{"chaincodes", *names}, {"chaincode", chosen}, {"collections", BrowsedCollections(ledger, chosen)}};
+  GRAPEVINE_ASSIGN(const auto& names, ledger.blocks.Chaincodes());
+  const std::string chosen = question.chaincode.empty() && !names.empty() ? names.front() : question.chaincode;
+  return json{{"chaincodes", names}, {"chaincode", chosen}, {"collections", BrowsedCollections(ledger, chosen)}};
 }
 
 Result<json> ViewKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
