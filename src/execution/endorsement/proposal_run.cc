@@ -6,17 +6,23 @@
 
 #include "base/error_texts.h"
 #include "base/inspection.h"
+#include "base/result.h"
+#include "chaincode/definition.h"
 #include "endorsement/admission.h"
+#include "endorsement/collections.h"
 #include "endorsement/disabled_calls.h"
-#include "endorsement/distributed_sets.h"
 #include "endorsement/execution.h"
 #include "endorsement/interest.h"
 #include "endorsement/lifecycle.h"
+#include "endorsement/private_set_sink.h"
 #include "endorsement/private_wait.h"
 #include "endorsement/proposal_form.h"
 #include "endorsement/proposal_log.h"
+#include "endorsement/read_write_set_builder.h"
 #include "endorsement/refused_query.h"
+#include "endorsement/stored_values.h"
 #include "endorsement/unchanged_definition.h"
+#include "state/state_reader.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
 #include "wire/field_writer.h"
@@ -39,6 +45,35 @@ constexpr char kNotAwaited[] = "the client no longer waits for the answer";
 
 // TargetOf stops at bytes that Go's decoder refuses, and protobuf's reads on: the two may find different names.
 constexpr char kAmbiguousHeader[] = "error unmarshalling ChannelHeader: proto: cannot parse invalid wire-format data";
+
+using validation::kImplicitCollectionPrefix;
+
+// Adds to private sets the configuration that says who may have them.
+// `state` is the one on which they were simulated; `organization` is the peer's. On a worker.
+Result<std::vector<DistributedSet>> DescribeSets(const state::StateReader& state, std::vector<PrivateSet> sets,
+                                                 const std::string& organization, const ImplicitCollections& implicit) {
+  std::vector<DistributedSet> described;
+  for (PrivateSet& set : sets) {
+    protos::CollectionConfigPackage package;
+    if (set.collection.starts_with(kImplicitCollectionPrefix)) {
+      *package.add_config()->mutable_static_collection_config() =
+          ImplicitCollection(set.collection.substr(kImplicitCollectionPrefix.size()), organization, implicit);
+    } else {
+      const auto collections = chaincode::ReadCollections(
+          [&](const std::string& key) { return ValueOf(state.Get(validation::kLifecycleNamespace, key)); },
+          set.chaincode);
+      if (!collections) return std::unexpected(collections.error());
+      if (const auto found = (*collections)->find(set.collection); found != (*collections)->end()) {
+        package.add_config()->ParseFromString(found->second.config);
+      }
+    }
+    described.push_back({.chaincode = std::move(set.chaincode),
+                         .collection = std::move(set.collection),
+                         .rwset = std::move(set.rwset),
+                         .collection_config = package.SerializeAsString()});
+  }
+  return described;
+}
 
 // Returns whether a system chaincode answers it without writing anything.
 bool IsQuery(const Proposal& proposal) {

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "base/error_cause.h"
-#include "endorsement/query_source.h"
+#include "follower/index_cursor.h"
+#include "follower/private_cursor.h"
 #include "query/advice.h"
 #include "query/find.h"
 #include "query/sort_key.h"
+#include "query/stand_in.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::endorsement {
@@ -36,6 +38,65 @@ constexpr std::uint64_t kStepsOfLookUp = 300;
 constexpr std::size_t kRowsAhead = 100;
 // A query of a collection turns to another index at most this many times, if the one that it reads is removed.
 constexpr int kMaxChangesOfIndex = 2;
+
+// The state must outlive it. If it has no cursor, the query scans.
+struct QuerySource {
+  std::optional<follower::IndexCursor> index{};
+  std::shared_ptr<follower::PrivateCursor> collection{};
+  bool reads_fields = false;  // The cursor reads an index of fields, and not a collection's keys.
+  std::optional<query::StandIn> stand_in{};
+};
+
+// The result has no cursor if the index is not complete.
+Result<QuerySource> OpenIndexRange(const follower::JudgedState& state, const RichQuery& query,
+                                   const query::IndexRange& range) {
+  QuerySource source;
+  if (!query.collection.empty()) {
+    GRAPEVINE_ASSIGN(source.collection, state.OpenPrivate(query.chaincode, query.collection, range));
+  } else if (!range.columns.empty()) {
+    GRAPEVINE_ASSIGN(source.index, follower::IndexCursor::Open(state, query.chaincode, range));
+  }
+  source.reads_fields = !range.columns.empty() && (source.index || source.collection);
+  return source;
+}
+
+Result<QuerySource> OpenStandIn(const follower::JudgedState& state, const RichQuery& query, const query::Find& find,
+                                const QuerySource& keys, std::size_t max_rows) {
+  Result<std::vector<std::vector<std::string>>> stored;
+  if (query.collection.empty()) stored = follower::IndexCursor::ListIndexes(state, query.chaincode);
+  if (keys.collection != nullptr) stored = keys.collection->ListIndexes();
+  if (!stored) return std::unexpected(stored.error());
+  // If the package's indexes do not serve the query, only one of another package stands in.
+  if (!find.index_range()) {
+    for (const query::Index& index : query.indexes) std::erase(*stored, index.columns);
+  }
+  const auto count = [&](const query::IndexRange& range, std::size_t max) -> Result<std::size_t> {
+    GRAPEVINE_ASSIGN(auto&& source, OpenIndexRange(state, query, range));
+    if (!source.reads_fields) return max;
+    return source.index ? source.index->Skip(max) : source.collection->Skip(max);
+  };
+  GRAPEVINE_ASSIGN(auto&& plan, query::ChooseStandIn(find, *stored, max_rows, count));
+  if (!plan) return QuerySource();
+  auto source = OpenIndexRange(state, query, plan->range);
+  if (source) source->stand_in = std::move(plan);
+  return source;
+}
+
+// Opens what a rich query reads: its own index, another one that stands in for it, or the keys.
+// `keys` is the range without columns that a scan would read. It blocks on the disk, and fails if the stores do.
+Result<QuerySource> OpenQuerySource(const follower::JudgedState& state, const RichQuery& query, const query::Find& find,
+                                    const query::IndexRange& keys, std::size_t max_rows) {
+  const auto open_own = [&]() -> Result<QuerySource> {
+    return find.index_range() ? OpenIndexRange(state, query, *find.index_range()) : QuerySource();
+  };
+  if (auto own = open_own(); !own || own->reads_fields) return own;
+  auto by_key = OpenIndexRange(state, query, keys);
+  if (!by_key) return by_key;
+  if (auto other = OpenStandIn(state, query, find, *by_key, max_rows); !other || other->reads_fields) return other;
+  // The private store has no snapshots, so the query's own index may just have replaced the stand-in.
+  if (auto own = open_own(); !own || own->reads_fields) return own;
+  return by_key;
+}
 
 std::size_t MemoryOfPlace(const Place& place) {
   std::size_t bytes = sizeof(Place) + place.id.size();

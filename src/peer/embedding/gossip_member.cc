@@ -16,7 +16,6 @@
 #include "channel/gossip_service.h"
 #include "channel/withdrawal.h"
 #include "election/leader_election.h"
-#include "embedding/config_fetch.h"
 #include "ledger/block_sink.h"
 #include "msp/block_verifier.h"
 #include "msp/serialized_identity.h"
@@ -25,6 +24,54 @@
 #include "rpc/server.h"
 
 namespace grapevine::embedding {
+
+// Fetches a configuration block that gossip no longer holds, from the ledger of another peer.
+// Asks one peer after another until it is destroyed. `gossip` must outlive it. Use it on one executor.
+class ConfigFetch {
+ public:
+  // `answered` gets at most one unverified block for each request, and may destroy this object.
+  ConfigFetch(base::Environment environment, channel::GossipService& gossip, std::string channel, std::uint64_t number,
+              std::function<void(const msp::Block&)> answered);
+
+  std::uint64_t number() const { return number_; }
+
+ private:
+  void Ask();
+
+  base::Environment environment_;
+  channel::GossipService& gossip_;
+  std::string channel_;
+  std::uint64_t number_;
+  std::set<wire::PkiId> asked_;  // These peers have not answered yet.
+  base::Handle answers_;
+  base::Handle timer_;
+};
+
+ConfigFetch::ConfigFetch(base::Environment environment, channel::GossipService& gossip, std::string channel,
+                         std::uint64_t number, std::function<void(const msp::Block&)> answered)
+    : environment_(std::move(environment)), gossip_(gossip), channel_(std::move(channel)), number_(number) {
+  answers_ = gossip_.dispatcher().Register<wire::StateResponse>(
+      channel_, [this, report = std::move(answered)](const comm::ReceivedMessagePtr& received) {
+        const auto& payloads = received->message().As<wire::StateResponse>()->payloads;
+        if (asked_.erase(received->connection().pki_id) == 0 || payloads.empty()) return;
+        const auto kept = report;  // NOLINT(performance-unnecessary-copy-initialization): the call may destroy it.
+        kept(payloads.front().block);
+      });
+  Ask();
+}
+
+void ConfigFetch::Ask() {
+  constexpr base::Duration kRequestInterval = std::chrono::seconds(10);
+  timer_ = environment_.executor.After(kRequestInterval, [this] { Ask(); });
+  std::vector<channel::ChannelMember> holders = gossip_.PeersOfChannel(channel_);
+  std::erase_if(holders, [this](const auto& member) { return member.properties.ledger_height <= number_; });
+  if (holders.empty()) return;
+  const gossip::Peer& holder = holders[environment_.random.Below(holders.size())].peer;
+  if (gossip_.comm().IsArriving(holder.pki_id) && asked_.contains(holder.pki_id)) return;
+  asked_.insert(holder.pki_id);
+  gossip_.Send(wire::NewMessage(wire::StateRequest{.start = number_, .end = number_}, channel_), {holder.remote()});
+}
+
 namespace {
 
 // Other peers are told this height, so that they ask the member for no old blocks.

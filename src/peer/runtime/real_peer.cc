@@ -11,11 +11,12 @@
 #include <utility>
 
 #include "base/access_table.h"
+#include "crypto/own_endorsements.h"
 #include "database/storage_memory.h"
 #include "encoding/decode.h"
 #include "launching/service_package.h"
-#include "msp/endorsing_signer.h"
 #include "msp/pem.h"
+#include "msp/signer.h"
 #include "node/peer_core.h"
 #include "node/settings/config_channel.h"
 #include "node/settings/config_gossip.h"
@@ -43,6 +44,16 @@ namespace {
 // The rate limit for log lines about clients that TLS refuses.
 constexpr std::uint32_t kRefusalLines = 10;
 constexpr base::Duration kRefusalPeriod = std::chrono::seconds(10);
+
+// Signs as msp::SignerOf does, and spares this process the verification of these signatures
+// (crypto/own_endorsements.h).
+msp::Signer EndorsingSignerOf(const msp::LocalMsp& local) {
+  const crypto::EndorsingKey key(local.key, local.identity->hash(), local.serialized_identity.size());
+  return [key](base::ByteView message) -> base::Result<base::Bytes> {
+    GRAPEVINE_ASSIGN(auto&& signature, key.Sign(message));
+    return base::Bytes(std::move(signature));
+  };
+}
 
 std::uint64_t SystemSeed() {
   std::random_device device;
@@ -408,7 +419,7 @@ node::NodeSetup RealPeer::MakeNodeSetup() {
         node::ServiceSetup{.identity = {.msp = local_->msp,
                                         .identity = local_->serialized_identity,
                                         .crypto = *crypto_,
-                                        .sign = msp::EndorsingSignerOf(*local_),
+                                        .sign = EndorsingSignerOf(*local_),
                                         .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
                            .chaincodes = {.launcher = chaincode_host_->launcher(),
                                           .packages = chaincode_host_->packages(),

@@ -9,16 +9,20 @@
 #include <system_error>
 #include <utility>
 
+#include "base/result.h"
 #include "channel/former_channels.h"
 #include "database/leveldb_index.h"
 #include "follower/rebuild_check.h"
+#include "follower/snapshot_files.h"
+#include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
 #include "membership/stored_members.h"
 #include "ordering/names.h"
 #include "os/remove_folder.h"
+#include "privatedata/store/committed_store.h"
+#include "privatedata/store/earlier_sets.h"
 #include "storage/backup/restore.h"
 #include "storage/data_folder_check.h"
-#include "storage/foreign_snapshot.h"
 #include "storage/snapshot_ledger.h"
 
 namespace grapevine::runtime {
@@ -43,6 +47,29 @@ constexpr const char* kRulesFile = "judged_by";
 constexpr const char* kStaleEnd = "_stale";
 constexpr std::size_t kMaxRulesBytes = 100;
 constexpr std::size_t kMaxDeletions = 10'000;  // index entries deleted at a time
+
+// Keeps a channel's private data away from another network with the same channel name.
+// Fails with kInvalid if `private_data` remembers transactions from before the snapshot, and the snapshot has none of
+// them. Also returns the errors of reading the snapshot. It blocks on the disk; any thread may call it.
+base::Result<void> RefuseForeignSnapshot(const follower::SnapshotSource& snapshot, base::KeyValueIndex& private_data) {
+  GRAPEVINE_ASSIGN(const auto& info, follower::ReadSnapshotInfo(snapshot));
+  // The snapshot may be that of sets which an earlier mistake has hidden.
+  if (privatedata::EarlierSets(private_data, info.channel).FindBlock(0).value_or(std::nullopt)) return {};
+  // An unreadable store does not prevent the join, which destroys nothing.
+  const auto samples = privatedata::CommittedReader(private_data, info.channel).ListSamples(info.last_block + 1);
+  if (!samples || samples->empty()) return {};
+  GRAPEVINE_ASSIGN(auto&& ids,
+                   follower::SnapshotFileReader::Open(snapshot, std::string(follower::kTransactionIdsPair) + ".data"));
+  for (auto more = ids.HasMore(); !more || *more; more = ids.HasMore()) {
+    if (!more) return std::unexpected(more.error());
+    GRAPEVINE_ASSIGN(const auto& id, ids.ReadBytes());
+    if (std::ranges::count(*samples, id) > 0) return {};
+  }
+  return base::Fail(base::ErrorCode::kInvalid,
+                    "the peer has private data of this channel from another network than the snapshot's: use the "
+                    "right snapshot, or stop the peer and delete that data with `grapevine node unjoin -c {}`",
+                    info.channel);
+}
 
 Result<bool> Contains(base::FileSystem& files, const std::string& folder, std::string_view name) {
   const auto names = files.List(folder);

@@ -9,7 +9,6 @@
 #include "peer/proposal.pb.h"
 #include "peer/transaction.pb.h"
 #include "testnet/encoding.h"
-#include "wire/endorsed_transaction.h"
 
 namespace grapevine::testnet {
 namespace {
@@ -17,6 +16,22 @@ namespace {
 constexpr std::size_t kNonceBytes = 24;
 constexpr int kOk = 200;
 constexpr int kGoChaincode = 1;
+
+// Returns the serialised protos.Transaction. All texts are serialised messages: the proposal's common.SignatureHeader,
+// its protos.ChaincodeProposalPayload without transient data, and the protos.ProposalResponsePayload that is endorsed.
+std::string AssembleTransaction(const std::string& signature_header, const std::string& proposal_payload,
+                                const std::string& response_payload,
+                                const std::vector<protos::Endorsement>& endorsements) {
+  protos::ChaincodeActionPayload action;
+  action.set_chaincode_proposal_payload(proposal_payload);
+  action.mutable_action()->set_proposal_response_payload(response_payload);
+  action.mutable_action()->mutable_endorsements()->Add(endorsements.begin(), endorsements.end());
+  protos::Transaction transaction;
+  protos::TransactionAction& entry = *transaction.add_actions();
+  entry.set_header(signature_header);
+  entry.set_payload(action.SerializeAsString());
+  return transaction.SerializeAsString();
+}
 
 std::string Proposal(const Invocation& invocation) {
   protos::ChaincodeInvocationSpec input;
@@ -111,7 +126,7 @@ std::string MakeTransaction(const common::SignatureHeader& creator, const Transa
     endorsement.set_endorser(endorser->SerializedIdentity().ToString());
     endorsement.set_signature(endorser->key.Sign(response + endorsement.endorser()));
   }
-  return MakeEnvelope(channel, creator, wire::AssembleTransaction(Encode(creator), proposal, response, endorsements),
+  return MakeEnvelope(channel, creator, AssembleTransaction(Encode(creator), proposal, response, endorsements),
                       request.client);
 }
 

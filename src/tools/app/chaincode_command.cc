@@ -5,22 +5,28 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cctype>
+#include <cstdint>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <string>
 
 #include "app/client_choice.h"
+#include "app/command_context.h"
 #include "app/deploy/status_details.h"
-#include "app/invalid_transaction.h"
 #include "app/subcommands.h"
 #include "client/chaincode_status.h"
 #include "client/printable.h"
+#include "client/remote_ledger.h"
 #include "client/unknown_outcome.h"
 #include "dev/calls/remedies.h"
 #include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
 #include "host/admin_protocol.h"
+#include "host/conflict_explainer.h"
 #include "host/moved_socket.h"
+#include "host/policy_explainer.h"
+#include "host/transaction_report.h"
 #include "os/read_file.h"
 #include "os/worker_pool.h"
 #include "validation/validation_code.h"
@@ -33,6 +39,31 @@ using base::Result;
 using nlohmann::json;
 
 namespace {
+
+base::Result<json> AskAboutTransaction(PeerClient& peer, const ChosenClient& chosen, const std::string& channel,
+                                       const std::string& id) {
+  if (std::error_code error; std::filesystem::exists(ResolveAdminSocket(chosen.admin_socket), error)) {
+    const NodeTarget target{.socket = chosen.admin_socket, .config = {}};
+    auto found = CallNode(target, kAdminTransaction, CompactJson({{"channel", channel}, {"id", id}}));
+    if (found) return found;
+  }
+  GRAPEVINE_ASSIGN(const auto& ledger, RemoteLedger::Open(peer, channel));
+  return DescribeTransaction(*ledger, channel, id, false, {ledger.get(), DeliveredPrivateSets(peer, channel)});
+}
+
+// Says why a transaction that a command has met is invalid.
+// Returns "CODE: reason". After a failed endorsement policy or a conflict it asks the peer for the cause, by its admin
+// socket if there is one. It gives the general reason if the peer does not tell. Blocks on the network.
+std::string DescribeInvalid(PeerClient& peer, const ChosenClient& chosen, const std::string& channel,
+                            const std::string& id, std::uint8_t code) {
+  std::string reason = validation::DescribeOutcome(code);
+  if (IsPolicyFailure(code) || IsConflict(code)) {
+    const json found = AskAboutTransaction(peer, chosen, channel, id).value_or(json::object());
+    reason = found.value("policyFailure", json::object()).value("text", reason);
+    if (!found.value("conflicts", json::array()).empty()) reason += "; " + found["conflicts"][0].value("text", "");
+  }
+  return fmt::format("{}: {}", validation::CodeName(code), reason);
+}
 
 struct ChaincodeOptions {
   ClientArguments client;

@@ -1,9 +1,15 @@
 #include "client/profile_files.h"
 
+#include <map>
+#include <string>
 #include <utility>
 
-#include "client/bare_identity.h"
+#include "base/result.h"
+#include "client/client_user.h"
 #include "encoding/decode.h"
+#include "msp/msp_folder.h"
+#include "msp/pem.h"
+#include "msp/serialized_identity.h"
 #include "os/read_file.h"
 #include "runtime/peer_files.h"
 
@@ -12,6 +18,32 @@ namespace grapevine::app {
 using base::Result;
 
 namespace {
+
+std::map<std::string, std::string> FilesInSubfolder(const msp::MspFolder& folder, const std::string& name) {
+  return folder.contains(name) ? folder.at(name) : std::map<std::string, std::string>();
+}
+
+// Says whether a user's folder lacks the root certificates or the administrators that an MSP needs, as a wallet does.
+bool IsBareIdentity(const msp::MspFolder& folder) {
+  return FilesInSubfolder(folder, "cacerts").empty() ||
+         (FilesInSubfolder(folder, "admincerts").empty() && !FilesInSubfolder(folder, "").contains("config.yaml"));
+}
+
+// Takes a certificate and its key from signcerts and keystore. Only the peer validates the
+// certificate. kInvalid if there is no such pair.
+base::Result<ClientUser> LoadBareIdentity(const msp::MspFolder& folder, const std::string& msp_id) {
+  for (const auto& certificate_file : FilesInSubfolder(folder, "signcerts")) {
+    const auto certificate = msp::Certificate::FromPem(certificate_file.second);
+    if (!certificate) continue;
+    for (const auto& key_file : FilesInSubfolder(folder, "keystore")) {
+      const auto key = crypto::PrivateKey::FromPem(key_file.second);
+      if (!key || !(key->public_key() == (*certificate)->public_key())) continue;
+      return ClientUser(msp::SerializeIdentity(msp_id, msp::EncodePem("CERTIFICATE", (*certificate)->der())), *key);
+    }
+  }
+  return base::Fail(base::ErrorCode::kInvalid,
+                    "it needs a certificate in signcerts and its private key in keystore, both as PEM");
+}
 
 // Returns the settings with which the loaders of core.yaml's keys find the user's keys in the profile's token.
 config::Configuration TokenSettingsOf(const ClientProfile& profile) {

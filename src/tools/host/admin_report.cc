@@ -10,7 +10,9 @@
 
 #include "base/base64.h"
 #include "base/utc_time.h"
-#include "host/sibling_warnings.h"
+#include "channel/marks.h"
+#include "config/siblings.h"
+#include "delivery/orderer_endpoints.h"
 #include "node/channels/declarations.h"
 #include "runtime/fabric_erasure_watch.h"
 #include "runtime/needs_check.h"
@@ -22,6 +24,25 @@ namespace grapevine::app {
 using nlohmann::json;
 
 namespace {
+
+// Tells the operator which Fabric peers the running peer's settings can strand (docs/protocol/mixed.md#settings).
+// Adds a line for each such key, if the running channel has Fabric peers of this organisation. `leads` says whether
+// this peer is a leader there. Call it on the peer's executor.
+void AddSiblingWarnings(runtime::RealPeer& peer, const std::string& name, bool leads,
+                        std::vector<std::string>& warnings) {
+  const channel::GossipService& service = peer.node()->gossip();
+  std::vector<std::string> siblings;
+  for (const channel::ChannelMember& member : service.PeersOfChannel(name)) {
+    if (service.IsInMyOrg(member.peer) && !channel::FollowsTrees(&member)) siblings.push_back(member.peer.endpoint);
+  }
+  const auto current = peer.FindConfig(name);
+  if (siblings.empty() || current == nullptr) return;
+  if (delivery::IsByzantine(peer.configuration().deliver, delivery::MakeOrdererSources(*current))) return;
+  for (const config::ConfigFinding& hazard : config::FindSiblingHazards(peer.configuration())) {
+    if (hazard.key == config::kBlockGossipKey && !leads) continue;
+    warnings.push_back(fmt::format("beside Fabric's {}: {}", fmt::join(siblings, ", "), ToString(hazard)));
+  }
+}
 
 std::string HexOrEmpty(const wire::PkiId& id) { return id == wire::PkiId() ? std::string() : id.ToHex(); }
 

@@ -1,19 +1,22 @@
 #include "storage/takeover/shared_folder.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstddef>
 #include <cstring>
 #include <filesystem>
 #include <vector>
 
 #include "database/leveldb_index.h"
+#include "privatedata/store/index_walk.h"
 #include "storage/data_folder.h"
-#include "storage/takeover/fabric_erasure.h"
 #include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/fabric_private_format.h"
 #include "storage/takeover/ledger_continuation.h"
 #include "storage/takeover/take_over_check.h"
 #include "storage/takeover/way_back.h"
@@ -26,6 +29,41 @@ using base::Fail;
 using base::Result;
 
 namespace {
+
+constexpr std::size_t kFabricDeletionsPerWrite = 10'000;
+
+Result<void> EraseFabricKeys(const std::string& path, const std::string& channel) {
+  GRAPEVINE_ASSIGN(const auto& database, LevelDbIndex::Open(path, LevelDbIndex::Damage::kAsFabric));
+  const std::string prefix = channel + '\0';
+  base::IndexBatch batch;
+  auto done = privatedata::WalkKeys(*database, prefix, [&](base::ByteView rest) -> Result<void> {
+    batch.Delete(prefix + std::string(rest));
+    if (batch.changes.size() < kFabricDeletionsPerWrite) return {};
+    return database->Write(std::exchange(batch, {}), false);
+  });
+  if (done) done = database->Write(batch, true);
+  return done ? database->Erase(prefix, channel + '\1') : done;
+}
+
+// Erases the private data of an unjoined channel from the files of a Fabric peer. That peer may never start again, and
+// its own deletion would leave the values in its files. Call it after UnjoinFabricPeer, while neither peer runs. It
+// adds to `warnings` where values may remain, with the remedy. An interrupted call can be repeated. Blocks on the disk.
+void EraseFabricPrivateData(const std::string& folder, const std::string& channel, std::vector<std::string>& warnings) {
+  for (const char* const name : {kFabricSetsPath, kFabricStatePath, kFabricRedoLogsPath}) {
+    if (!MayHaveFabricDatabase(folder + name)) continue;
+    if (const auto erased = EraseFabricKeys(folder + name, channel); !erased) {
+      warnings.push_back(fmt::format(
+          "'{0}{1}' may still have private values of the channel ({2}): correct that and repeat this command, or "
+          "remove '{0}/ledgersData' if you no longer need the Fabric peer's other channels",
+          folder, name, erased.error().message));
+    }
+  }
+  if (UsesCouchDb(folder)) {
+    warnings.emplace_back(
+        "the Fabric peer's CouchDB may still have private values of the channel: start that peer once, which deletes "
+        "them");
+  }
+}
 
 // Lists the Fabric peer's channels by its block files, and continues their ledgers. It fails with `cause` at the first
 // take-over, which needs that peer's databases.
