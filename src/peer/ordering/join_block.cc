@@ -1,7 +1,7 @@
 #include "ordering/join_block.h"
 
 #include "ordering/config_tree.h"
-#include "ordering/names.h"
+#include "ledger/channel_name.h"
 
 namespace grapevine::ordering {
 
@@ -22,7 +22,7 @@ Result<ChannelRulesPtr> ReadJoinBlock(const msp::Block& block) {
   }
   auto rules = RulesOfBlock(block.bytes());
   if (!rules) return rules;
-  if (const auto legal = CheckChannelName((*rules)->config->channel_id()); !legal) {
+  if (const auto legal = ledger::CheckChannelName((*rules)->config->channel_id()); !legal) {
     return base::Wrap(legal.error(), "invalid channel ID");
   }
   const auto& groups = (*rules)->tree.channel_group().groups();

@@ -3,7 +3,7 @@
 #include <array>
 #include <string_view>
 
-#include "ordering/names.h"
+#include "ledger/channel_name.h"
 
 namespace grapevine::ordering {
 
@@ -20,13 +20,13 @@ Result<std::vector<ledger::OpenedLedger>> LedgerFolder::OpenAll() const {
   for (const std::string& mark : removals) {
     if (!mark.ends_with(kRemovalSuffix)) continue;
     const std::string channel = mark.substr(0, mark.size() - kRemovalSuffix.size());
-    if (!CheckChannelName(channel)) continue;
+    if (!ledger::CheckChannelName(channel)) continue;
     GRAPEVINE_TRY(Erase(channel));
   }
   GRAPEVINE_ASSIGN(const auto& channels, NamesIn(ChainsFolder()));
   std::vector<ledger::OpenedLedger> ledgers;
   for (const std::string& channel : channels) {
-    if (!CheckChannelName(channel)) continue;
+    if (!ledger::CheckChannelName(channel)) continue;
     auto opened = ledger::OpenLedger(*files_, *index_, StoreOf(channel));
     if (!opened) return base::Wrap(opened.error(), "channel {}", channel);
     if (opened->store->height() > opened->store->first_block()) ledgers.push_back(std::move(*opened));

@@ -9,7 +9,7 @@
 #include "base/ascii.h"
 #include "ordering/decode.h"
 #include "ordering/form.h"
-#include "ordering/names.h"
+#include "ledger/channel_name.h"
 
 namespace grapevine::ordering {
 
@@ -126,7 +126,7 @@ base::Handle Participation::Route(const HttpRequest& request, Respond respond) {
     respond(ErrorResponse(406, "response Content-Type is application/json only"));
   } else if (!is_below) {
     ServeChannels(request, std::move(respond));
-  } else if (const auto legal = CheckChannelName(channel); !legal) {
+  } else if (const auto legal = ledger::CheckChannelName(channel); !legal) {
     respond(ErrorResponse(400, "invalid channel ID: " + legal.error().message));
   } else if (!is_block) {
     ServeChannel(request, channel, std::move(respond));

@@ -17,7 +17,7 @@
 #include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
 #include "membership/stored_members.h"
-#include "ordering/names.h"
+#include "ledger/channel_name.h"
 #include "os/remove_folder.h"
 #include "privatedata/store/committed_store.h"
 #include "privatedata/store/earlier_sets.h"
@@ -87,7 +87,7 @@ std::function<void(const base::Error&)> ReporterOf(ReportStoreError report, Stor
 
 }  // namespace
 
-bool IsChannelName(std::string_view name) { return ordering::CheckChannelName(name).has_value(); }
+bool IsChannelName(std::string_view name) { return ledger::CheckChannelName(name).has_value(); }
 
 Result<std::unique_ptr<DataFolder>> DataFolder::Open(base::FileSystem& files, const std::string& folder) {
   if (folder.empty()) return Fail(ErrorCode::kInvalid, "peer.fileSystemPath is not set: name a folder for the ledgers");

@@ -23,15 +23,6 @@ namespace grapevine::privatedata {
 
 class CarriedSets;
 
-// What a peer has answered; not compared with anything yet. A peer may give several for one wanted set.
-struct ReceivedSet {
-  MissingSet wanted;
-  base::Bytes rwset;  // shares the buffer of the whole answer
-  wire::PkiId sender;
-  // The peer has added these older sets, which may have the values of keys whose policies this one sets.
-  std::vector<wire::PrivateDataElement> older{};
-};
-
 // Several peers are asked at a time, those first that can have a set: its endorsers, then members of the collection
 // whose ledger has the block, then the others. A peer that does not give a set costs one round trip, a silent one a
 // second; what it gives later is taken as long as the set is wanted. An answer that is arriving is waited for. Nobody

@@ -16,7 +16,6 @@
 #include "base/result.h"
 #include "follower/judged_state.h"
 #include "ledger/block_store.h"
-#include "privatedata/asking/set_requester.h"
 #include "privatedata/config.h"
 #include "privatedata/sets/missing_set.h"
 #include "privatedata/store/committed_store.h"

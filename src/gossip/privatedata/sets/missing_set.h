@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "wire/message.h"
 #include "wire/pki_id.h"
 
@@ -37,6 +38,15 @@ struct MissingSet {
   std::vector<wire::PkiId> endorsers;      // the endorsers in these organisations, which had it first
   bool is_valid = true;                    // false if the transaction is known to be invalid
   std::uint64_t expires_with = 0;          // The set expires with this block, or never if that is 0.
+};
+
+// What a peer has answered; not compared with anything yet. A peer may give several for one wanted set.
+struct ReceivedSet {
+  MissingSet wanted;
+  base::Bytes rwset;  // shares the buffer of the whole answer
+  wire::PkiId sender;
+  // The peer has added these older sets, which may have the values of keys whose policies this one sets.
+  std::vector<wire::PrivateDataElement> older{};
 };
 
 }  // namespace grapevine::privatedata

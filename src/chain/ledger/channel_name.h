@@ -5,9 +5,9 @@
 
 #include "base/result.h"
 
-namespace grapevine::ordering {
+namespace grapevine::ledger {
 
 // A channel's name matches [a-z][a-z0-9.-]* and has at most 249 characters. The error is kInvalid.
 base::Result<void> CheckChannelName(std::string_view name);
 
-}  // namespace grapevine::ordering
+}  // namespace grapevine::ledger

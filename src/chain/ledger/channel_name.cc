@@ -1,9 +1,9 @@
-#include "ordering/names.h"
+#include "ledger/channel_name.h"
 
 #include <algorithm>
 #include <cstddef>
 
-namespace grapevine::ordering {
+namespace grapevine::ledger {
 
 namespace {
 
@@ -23,4 +23,4 @@ base::Result<void> CheckChannelName(std::string_view name) {
   return base::Fail(base::ErrorCode::kInvalid, "'{}' contains illegal characters", name);
 }
 
-}  // namespace grapevine::ordering
+}  // namespace grapevine::ledger
