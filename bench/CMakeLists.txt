@@ -18,7 +18,7 @@ endforeach()
 target_link_libraries(idemix_bench PRIVATE nlohmann_json::nlohmann_json)
 
 add_executable(push_study gossip/push_study.cc)
-target_link_libraries(push_study PRIVATE grapevine_gossip)
+target_link_libraries(push_study PRIVATE grapevine_spreading)
 add_executable(election_study gossip/election_study.cc)
 target_link_libraries(election_study PRIVATE grapevine_testing)
 add_executable(mixed_study gossip/mixed_study.cc)

@@ -1,6 +1,6 @@
 # The libraries of src, and their tests, lie in one folder for each group (ARCHITECTURE.md). An include does not name the
 # group, so each of these folders is a root for includes.
-set(GRAPEVINE_GROUPS common chain gossip execution platform peer simulator tools)
+set(GRAPEVINE_GROUPS common chain gossip execution platform peer orderer simulator tools)
 list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE GRAPEVINE_SOURCE_ROOTS)
 list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/tests/ OUTPUT_VARIABLE GRAPEVINE_TEST_ROOTS)
 list(APPEND GRAPEVINE_TEST_ROOTS ${PROJECT_SOURCE_DIR}/tests)
@@ -20,7 +20,7 @@ endfunction()
 function(grapevine_sources name variable)
   grapevine_locate(folder ${name} ${GRAPEVINE_SOURCE_ROOTS})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
-  list(FILTER sources EXCLUDE REGEX "/app/main/[^/]+$")
+  list(FILTER sources EXCLUDE REGEX "/cli/main/[^/]+$")
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "crypto/hash.h"
-#include "storage/backup/contents.h"
+#include "datafolder/backup/contents.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace grapevine;

@@ -8,8 +8,8 @@
 #include "ledger/varint.h"
 #include "os/posix_files.h"
 #include "os/throwaway_data.h"
-#include "storage/takeover/fabric_folder.h"
-#include "storage/takeover/mirror_batch.h"
+#include "datafolder/takeover/fabric_folder.h"
+#include "datafolder/takeover/mirror_batch.h"
 #include "target.h"
 
 namespace grapevine::fuzz {

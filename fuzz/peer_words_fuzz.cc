@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "app/peer/chaincode_input.h"
-#include "app/peer/command_help.h"
-#include "app/peer/go_format.h"
-#include "app/peer/log_pattern.h"
-#include "app/peer/peer_program.h"
+#include "cli/peer/chaincode_input.h"
+#include "cli/peer/command_help.h"
+#include "cli/peer/go_format.h"
+#include "cli/peer/log_pattern.h"
+#include "cli/peer/peer_program.h"
 #include "client/grpc_target.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

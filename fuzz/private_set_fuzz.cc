@@ -2,8 +2,8 @@
 // committed one.
 #include "crypto/hash.h"
 #include "ledger/varint.h"
-#include "privatedata/sets/set_proof.h"
-#include "privatedata/store/value_entries.h"
+#include "privatestore/sets/set_proof.h"
+#include "privatestore/store/value_entries.h"
 #include "target.h"
 #include "wire/field_writer.h"
 

@@ -1,7 +1,7 @@
 // Reads a snapshot, whose signable metadata, state metadata and state data are the input's parts. Errors name the
 // snapshot, and altered, shortened or extended files are refused.
 #include "crypto/hash.h"
-#include "follower/snapshot_reader.h"
+#include "committer/snapshot_reader.h"
 #include "simulation/simulated_disk.h"
 #include "target.h"
 #include "wire/field_writer.h"

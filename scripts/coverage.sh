@@ -13,8 +13,8 @@ for path; do
 done
 folders=${GRAPEVINE_TEST_FOLDERS:-}
 if [ $# -eq 0 ]; then
-  paths=(src/gossip src/common/base/fair_queue.cc src/execution/endorsement/{access,admission,chaincode_call}.cc
-    src/peer/node/{call_gate,drain}.cc src/peer/ordering/access.cc src/peer/services/{permission,discovery/discovery_access}.cc)
+  paths=(src/gossip src/chain/privatestore src/common/base/fair_queue.cc src/execution/endorsement/{access,admission,chaincode_call}.cc
+    src/peer/node/{applications/call_gate,serving/drain}.cc src/orderer/ordering/access.cc src/peer/services/{permission,discovery/discovery_access}.cc)
 fi
 libraries=$(find "${paths[@]}" -name '*.cc' -o -name '*.h' | cut -d/ -f3 | sort -u | paste -sd';')
 [ -n "$libraries" ] || fail "there is no C++ source in ${paths[*]}"

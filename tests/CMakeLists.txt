@@ -20,7 +20,7 @@ target_link_libraries(grapevine_test_support PUBLIC grapevine_paths grapevine_ba
 include(GrapevineTest)
 
 # Compiling takes most of the time of the basic tests, so they leave out the unit of these folders.
-set(GRAPEVINE_EXTENDED_FOLDERS "runtime|rpc|token|app|couchdb")
+set(GRAPEVINE_EXTENDED_FOLDERS "runtime|rpc|token|cli|couchdb")
 
 # Tests and the golden programs read large recordings, so this one file is optimised.
 add_library(grapevine_golden_folder OBJECT chain/validation/golden_folder.cc)
@@ -30,7 +30,7 @@ target_include_directories(grapevine_golden_folder PUBLIC ${GRAPEVINE_TEST_ROOTS
 
 grapevine_test(base DEPENDS base simulation LABELS unit)
 grapevine_test(encoding DEPENDS encoding LABELS unit)
-grapevine_test(view DEPENDS view LABELS unit)
+grapevine_test(webui DEPENDS webui LABELS unit)
 grapevine_test(wire DEPENDS wire crypto LABELS unit)
 grapevine_test(crypto DEPENDS crypto LIBRARIES OpenSSL::Crypto LABELS unit)
 if(TARGET crypto_test)
@@ -57,14 +57,15 @@ grapevine_test(pairing DEPENDS pairing LIBRARIES PkgConfig::GMP LABELS unit)
 grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit EXTENDED "GoX509Oracle.*"
   THREADED certificate_test.cc)
 grapevine_test(comm DEPENDS comm simulation LABELS unit)
-grapevine_test(gossip DEPENDS gossip simulation LABELS unit)
+grapevine_test(spreading DEPENDS spreading simulation LABELS unit)
 grapevine_test(membership DEPENDS membership simulation LABELS unit)
 grapevine_test(channel DEPENDS channel simulation LABELS unit)
 grapevine_test(ledger DEPENDS ledger simulation runtime LABELS unit)
 grapevine_test(state DEPENDS state simulation runtime LABELS unit)
 grapevine_test(query DEPENDS query LABELS unit)
 grapevine_test(validation DEPENDS validation simulation runtime testnet golden_folder SOURCES msp/certificate_maker.cc LIBRARIES OpenSSL::Crypto LABELS unit)
-grapevine_test(follower DEPENDS follower simulation runtime testnet golden_folder LABELS unit)
+grapevine_test(committer DEPENDS committer simulation runtime testnet golden_folder LABELS unit)
+grapevine_test(privatestore DEPENDS privatestore simulation testnet LABELS unit)
 grapevine_test(privatedata DEPENDS privatedata simulation testnet LABELS unit)
 grapevine_test(services DEPENDS services simulation runtime testnet golden_folder LABELS loopback THREADED loopback_test.cc)
 grapevine_test(chaincode DEPENDS chaincode simulation LIBRARIES PkgConfig::ARCHIVE LABELS unit)
@@ -84,7 +85,7 @@ grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LAB
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*"
   IO_THREADS "-*/cpp:Crossing*:*SessionTest.*:GoCertificates.*")
-grapevine_test(runtime DEPENDS runtime embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback EXTENDED "GoLevelDbTest.*:*.ASetMayBeAsLargeAsAMessage")
+grapevine_test(runtime DEPENDS runtime standalone embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback EXTENDED "GoLevelDbTest.*:*.ASetMayBeAsLargeAsAMessage")
 if(TEST runtime)
   set_tests_properties(runtime PROPERTIES COST 20)  # The longest test starts first.
 endif()
@@ -92,8 +93,8 @@ grapevine_test(token DEPENDS runtime testnet LABELS loopback)
 if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
   grapevine_test(style LABELS static EXTENDED SourceTree.IsFormatted)
 endif()
-if(TARGET grapevine_app)
-  grapevine_test(app DEPENDS app LABELS loopback SHARDS 2)
+if(TARGET grapevine_cli)
+  grapevine_test(cli DEPENDS cli LABELS loopback SHARDS 2)
 endif()
 add_executable(golden_chains chain/validation/program/golden_chains.cc)
 target_link_libraries(golden_chains PRIVATE grapevine_golden_folder)
@@ -128,16 +129,16 @@ if(TARGET ca_test)
   grapevine_extended(ca_answers TARGETS ca_answers)
   grapevine_leave_to_asan(ca_answers TARGETS ca_answers)
 endif()
-if(GRAPEVINE_JOIN_LIBRARIES AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata)  # These are slow without optimisation; `optimised` tries all seeds.
-  set_property(TEST scenario-basic scenario-1 scenario-2 privatedata APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
+if(GRAPEVINE_JOIN_LIBRARIES AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata AND TEST privatestore)  # These are slow without optimisation; `optimised` tries all seeds.
+  set_property(TEST scenario-basic scenario-1 scenario-2 privatedata privatestore APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
 endif()
 if(GRAPEVINE_JOIN_TESTS)
-  grapevine_join_tests(gossip "comm|gossip|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|scenarios|scenario|simulation")
+  grapevine_join_tests(gossip "comm|spreading|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|privatestore|scenarios|scenario|simulation")
   grapevine_join_tests(runtime "${GRAPEVINE_EXTENDED_FOLDERS}")
   grapevine_join_tests(rest "[a-z]+")
 endif()
-grapevine_extended(follower ordering ca testnet)  # These are slow until gossip is optimised.
-grapevine_leave_to_asan(follower ordering ca testnet scenario-1 scenario-2 msp-extended crypto-without-ifma)
+grapevine_extended(committer ordering ca testnet)  # These are slow until gossip is optimised.
+grapevine_leave_to_asan(committer ordering ca testnet scenario-1 scenario-2 msp-extended crypto-without-ifma)
 if(GRAPEVINE_EXTENDED_TESTS AND TEST rpc)
   add_subdirectory(oracles)
 endif()

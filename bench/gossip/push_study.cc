@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "gossip/push_strategy.h"
+#include "spreading/push_strategy.h"
 
 namespace grapevine {
 namespace {

@@ -6,7 +6,7 @@ add_custom_command(OUTPUT icu_data.S
   DEPENDS ${PROJECT_SOURCE_DIR}/packaging/make_icu_data.sh VERBATIM)
 add_custom_command(OUTPUT icu_data.o COMMAND ${CMAKE_CXX_COMPILER} -c icu_data.S DEPENDS icu_data.S VERBATIM)
 
-add_executable(grapevine_portable EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/tools/app/main/main.cc
+add_executable(grapevine_portable EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/tools/cli/main/main.cc
   fmt_library.cc glibc_2_34.cc p11_kit_modules.cc p11_kit_unused.cc icu_data.o)
 set_target_properties(grapevine_portable PROPERTIES UNITY_BUILD OFF CXX_VISIBILITY_PRESET hidden)
 target_compile_definitions(grapevine_portable PRIVATE $<TARGET_PROPERTY:grapevine,COMPILE_DEFINITIONS>)

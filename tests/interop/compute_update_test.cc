@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "app/commands.h"
-#include "app/random_changes.h"
+#include "cli/commands.h"
+#include "cli/random_changes.h"
 #include "base/escaping.h"
 #include "support/seeds.h"
 

@@ -1,6 +1,6 @@
 # The page in a browser; skipped where there is none.
 add_executable(page_sample sample.cc)
-target_link_libraries(page_sample PRIVATE grapevine_view grapevine_crypto)
+target_link_libraries(page_sample PRIVATE grapevine_webui grapevine_crypto)
 add_test(NAME page COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page_test.sh $<TARGET_FILE:page_sample> ${CMAKE_SOURCE_DIR})
 set_tests_properties(page PROPERTIES LABELS loopback TIMEOUT 300 SKIP_RETURN_CODE 77)
 if(NOT GRAPEVINE_SANITIZE)

@@ -8,7 +8,7 @@
 
 #include "base/base64.h"
 #include "crypto/hash.h"
-#include "view/page.h"
+#include "webui/page.h"
 
 namespace grapevine {
 namespace {

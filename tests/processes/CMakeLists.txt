@@ -1,6 +1,6 @@
 # Tests of whole processes, as users start them. They use the programs of this build.
 add_executable(kill_test kill_test.cc)
-target_link_libraries(kill_test PRIVATE grapevine_app)
+target_link_libraries(kill_test PRIVATE grapevine_cli)
 add_test(NAME kill COMMAND kill_test $<TARGET_FILE:grapevine> 20)
 set_tests_properties(kill PROPERTIES LABELS loopback)
 

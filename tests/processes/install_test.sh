@@ -56,7 +56,7 @@ contained -DGRAPEVINE_REPOSITORY= -DGRAPEVINE_SOURCE="$sources"
 quietly cmake -S "$source/examples/gossip_member" -B "$work/planned" -G Ninja -DGRAPEVINE_SOURCE="$source"
 ninja -C "$work/planned" -t commands > "$work/commands"
 linked=$(grep -oP 'libgrapevine_\K[a-z]+' "$work/commands" | sort -u | xargs)
-[ "$linked" = "base channel comm crypto election embedding gossip ledger membership msp os pairing rpc wire" ] || fail "gossip_member links $linked"
+[ "$linked" = "base channel comm crypto election embedding ledger membership msp os pairing rpc spreading wire" ] || fail "gossip_member links $linked"
 ! grep -E ' -c .*/src/gossip/' "$work/commands" || fail "the libraries are compiled file by file"
 peer_only='rocksdb|leveldb|libicu|microhttpd'
 ! grep -iE "$peer_only" "$work/commands" "$work/planned/CMakeCache.txt" || fail "gossip needs a dependency of the peer"

@@ -13,8 +13,8 @@
 #include "database/rocksdb_recovery.h"
 #include "database/storage_memory.h"
 #include "os/posix_files.h"
-#include "storage/backup/backup.h"
-#include "storage/data_folder.h"
+#include "datafolder/backup/backup.h"
+#include "datafolder/data_folder.h"
 #include "synced_disk.h"
 #include "testnet/block_maker.h"
 

@@ -108,8 +108,8 @@ const Outside kChance = {"randomness or the environment",
 
 std::vector<const Outside*> ForbiddenIn(std::string_view library) {
   static const Words kPure = {
-      "wire",     "msp",        "comm",        "gossip",    "membership",  "channel", "statetransfer",
-      "election", "delivery",   "privatedata", "chaincode", "endorsement", "query",   "config",
+      "wire",     "msp",        "comm",        "spreading",    "membership",  "channel", "statetransfer",
+      "election", "delivery",   "privatedata", "privatestore", "chaincode", "endorsement", "query",   "config",
       "node",     "simulation", "scenario",    "testnet",   "ca",          "pairing", "encoding"};
   if (kPure.contains(library)) return {&kThreads, &kClocks, &kSockets, &kFiles, &kChance};
   if (library == "crypto" || library == "ledger") return {&kThreads, &kFiles};

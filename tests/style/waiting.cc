@@ -94,7 +94,7 @@ bool IsWrittenIn(std::string_view language, std::string_view path) {
   if (language == "Java") return path.ends_with(".java");
   if (language == "Python") return path.ends_with(".py");
   if (!path.ends_with(".h") && !path.ends_with(".cc")) return false;
-  static constexpr std::string_view kRealTime[] = {"tests/tools/app/",    "tests/processes/", "tests/platform/rpc/",
+  static constexpr std::string_view kRealTime[] = {"tests/tools/cli/",    "tests/processes/", "tests/platform/rpc/",
                                                    "tests/peer/runtime/", "tests/support/",   "tests/peer/token/"};
   return language == "C++" || std::ranges::any_of(kRealTime, [&](auto folder) { return path.starts_with(folder); });
 }

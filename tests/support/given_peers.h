@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-#include "gossip/peer_view.h"
+#include "spreading/peer_view.h"
 
 namespace grapevine::testing {
 

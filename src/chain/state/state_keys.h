@@ -51,10 +51,10 @@ std::string SnapshotIdKey(base::ByteView transaction_id);
 // "c" chaincode block -> package; newest first
 std::string CollectionsPrefix(base::ByteView chaincode);
 
-// The keys that begin with "u" undo the newest blocks: see follower/undo_log.h.
+// The keys that begin with "u" undo the newest blocks: see committer/undo_log.h.
 inline constexpr base::ByteView kUndoKind = "u";
 
-// The keys that begin with "y" hold the indexes of rich queries: see follower/index_catalog.h.
+// The keys that begin with "y" hold the indexes of rich queries: see committer/index_catalog.h.
 inline constexpr base::ByteView kQueryIndexKind = "y";
 
 // Eight bytes, big-endian.

@@ -1,5 +1,5 @@
 // The names of the gRPC methods that Grapevine serves or calls. The methods of its two Unix sockets are named in
-// host/admin_protocol.h and dev/dev_protocol.h, beside their formats.
+// admin/admin_protocol.h and dev/dev_protocol.h, beside their formats.
 #pragma once
 
 #include <string_view>

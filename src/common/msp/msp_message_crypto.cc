@@ -9,7 +9,7 @@
 #include "crypto/verification_cache.h"
 #include "msp/block_verifier.h"
 #include "msp/idemix/member.h"
-#include "msp/identity_judge.h"
+#include "msp/identity_validation.h"
 #include "msp/serialized_identity.h"
 
 namespace grapevine::msp {

@@ -21,7 +21,7 @@
 #include "endorsement/private_set_sink.h"
 #include "endorsement/purpose.h"
 #include "endorsement/system_chaincode.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/error_cause.h"
-#include "follower/index_cursor.h"
-#include "follower/private_cursor.h"
+#include "committer/index_cursor.h"
+#include "committer/private_cursor.h"
 #include "query/advice.h"
 #include "query/find.h"
 #include "query/sort_key.h"

@@ -16,7 +16,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "endorsement/read_write_set_builder.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 #include "peer/interest.pb.h"
 #include "state/state_reader.h"
 

@@ -9,7 +9,7 @@
 #include "base/error_cause.h"
 #include "chaincode/definition.h"
 #include "endorsement/refused_query.h"
-#include "follower/private_cursor.h"
+#include "committer/private_cursor.h"
 #include "ledger/varint.h"
 #include "query/find.h"
 #include "query/value.h"

@@ -12,7 +12,7 @@
 #include "endorsement/disabled_calls.h"
 #include "endorsement/key_metadata.h"
 #include "endorsement/rich_query.h"
-#include "follower/judged_blocks.h"
+#include "committer/validated_blocks.h"
 #include "ledger/varint.h"
 #include "state/couch_rules.h"
 #include "validation/prepared_block.h"

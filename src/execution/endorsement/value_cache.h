@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "chaincode/chaincode_stream.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 
 namespace grapevine::endorsement {
 

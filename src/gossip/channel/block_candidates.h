@@ -9,7 +9,7 @@
 #include "base/handle.h"
 #include "channel/config.h"
 #include "comm/received_message.h"
-#include "gossip/intake.h"
+#include "spreading/intake.h"
 #include "msp/block.h"
 #include "wire/pki_id.h"
 

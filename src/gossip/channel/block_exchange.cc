@@ -8,7 +8,7 @@
 #include "channel/mixed_push.h"
 #include "channel/refusal.h"
 #include "channel/site_relay.h"
-#include "gossip/select_peers.h"
+#include "spreading/select_peers.h"
 #include "msp/block.h"
 #include "wire/message.h"
 

@@ -22,8 +22,8 @@
 #include "channel/config.h"
 #include "channel/state_info_exchange.h"
 #include "channel/verified_blocks.h"
-#include "gossip/pull_engine.h"
-#include "gossip/transfer_watch.h"
+#include "spreading/pull_engine.h"
+#include "spreading/transfer_watch.h"
 #include "ledger/block_sink.h"
 
 namespace grapevine::channel {

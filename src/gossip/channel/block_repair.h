@@ -15,9 +15,9 @@
 #include "channel/block_window.h"
 #include "channel/config.h"
 #include "channel/state_info_exchange.h"
-#include "gossip/peer_view.h"
-#include "gossip/pull_engine.h"
-#include "gossip/transfer_watch.h"
+#include "spreading/peer_view.h"
+#include "spreading/pull_engine.h"
+#include "spreading/transfer_watch.h"
 
 namespace grapevine::channel {
 

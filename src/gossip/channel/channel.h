@@ -18,7 +18,7 @@
 #include "channel/dissemination_meter.h"
 #include "channel/membership_tracker.h"
 #include "channel/state_info_exchange.h"
-#include "gossip/latest_store.h"
+#include "spreading/latest_store.h"
 
 namespace grapevine::channel {
 

@@ -1,7 +1,7 @@
 // A peer of the channel with its newest state info. Values as signed by the peer.
 #pragma once
 
-#include "gossip/peer.h"
+#include "spreading/peer.h"
 #include "wire/envelope.h"
 #include "wire/message.h"
 

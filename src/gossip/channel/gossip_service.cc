@@ -4,7 +4,7 @@
 
 #include "channel/former_channels.h"
 #include "comm/ack_summary.h"
-#include "gossip/select_peers.h"
+#include "spreading/select_peers.h"
 #include "wire/tag.h"
 
 namespace grapevine::channel {

@@ -12,8 +12,8 @@
 #include "base/environment.h"
 #include "channel/block_window.h"
 #include "channel/state_info_exchange.h"
-#include "gossip/emitter.h"
-#include "gossip/push_strategy.h"
+#include "spreading/emitter.h"
+#include "spreading/push_strategy.h"
 
 namespace grapevine::channel {
 

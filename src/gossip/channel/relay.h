@@ -6,10 +6,10 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "gossip/emitter.h"
-#include "gossip/envelope_verifier.h"
-#include "gossip/intake.h"
-#include "gossip/latest_store.h"
+#include "spreading/emitter.h"
+#include "spreading/envelope_verifier.h"
+#include "spreading/intake.h"
+#include "spreading/latest_store.h"
 
 namespace grapevine::channel {
 

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "gossip/push_strategy.h"
+#include "spreading/push_strategy.h"
 
 namespace grapevine::channel {
 namespace {

@@ -8,7 +8,7 @@
 #include "channel/state_info_schedule.h"
 #include "channel/state_info_summary.h"
 #include "crypto/hash.h"
-#include "gossip/select_peers.h"
+#include "spreading/select_peers.h"
 #include "msp/channel_mac.h"
 
 namespace grapevine::channel {

@@ -11,7 +11,7 @@
 
 #include "base/executor.h"
 #include "channel/state_info_cache.h"
-#include "gossip/peer_view.h"
+#include "spreading/peer_view.h"
 
 namespace grapevine::channel {
 

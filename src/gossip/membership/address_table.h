@@ -16,7 +16,7 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "gossip/peer_view.h"
+#include "spreading/peer_view.h"
 #include "membership/config.h"
 #include "membership/member_table.h"
 #include "membership/stored_members.h"

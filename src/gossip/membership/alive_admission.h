@@ -10,9 +10,9 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "gossip/envelope_verifier.h"
-#include "gossip/intake.h"
-#include "gossip/rounds.h"
+#include "spreading/envelope_verifier.h"
+#include "spreading/intake.h"
+#include "spreading/rounds.h"
 #include "membership/own_alive.h"
 #include "membership/refusals.h"
 #include "membership/roster.h"

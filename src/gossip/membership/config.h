@@ -10,7 +10,7 @@
 
 #include "base/executor.h"
 #include "base/transport.h"
-#include "gossip/intake.h"
+#include "spreading/intake.h"
 
 namespace grapevine::membership {
 
@@ -33,11 +33,11 @@ struct MembershipConfig {
   base::Duration publish_cert_period =
       10s;                            // peer.gossip.publishCertPeriod: how long alive messages carry the identity
   base::Duration sync_interval = 4s;  // peer.gossip.pullInterval
-  // peer.gossip.pullPeerNum. One, if the round is quiet (gossip/rounds.h) and nobody is overdue.
+  // peer.gossip.pullPeerNum. One, if the round is quiet (spreading/rounds.h) and nobody is overdue.
   std::size_t sync_peers = 3;
   // An alive message that comes from its author and says nothing new waits so long for others with which it is passed
   // on, but at most a fifth of alive_interval, and not while the view is in motion. Zero where alive messages do not
-  // share a tree (gossip/router.h).
+  // share a tree (spreading/router.h).
   base::Duration gathering = 1s;
   base::Duration response_wait = 5s;  // the wait for a membership response that must arrive
 

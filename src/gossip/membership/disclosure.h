@@ -1,7 +1,7 @@
 // What one organisation may learn of another's members (docs/protocol/membership.md#disclosure). Pure functions.
 #pragma once
 
-#include "gossip/peer_view.h"
+#include "spreading/peer_view.h"
 
 namespace grapevine::membership {
 

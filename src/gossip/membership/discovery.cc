@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "gossip/select_peers.h"
+#include "spreading/select_peers.h"
 #include "membership/address_table.h"
 #include "membership/member_watch.h"
 #include "msp/serialized_identity.h"
@@ -17,7 +17,7 @@ constexpr char kBootstrap[] = "bootstrap";
 // A peer that was heard on its own connection within this many alive intervals still uses its PKI-ID.
 constexpr int kFreshIntervals = 2;
 
-// Alive messages are pushed along a tree of peers (gossip/router.h), which stays the same for this many alive
+// Alive messages are pushed along a tree of peers (spreading/router.h), which stays the same for this many alive
 // intervals, a minute by default. A peer thus gets them from one other peer and forwards them together. At the root of
 // the tree they arrive one by one from their authors, and wait there to be batched.
 constexpr std::uint64_t kIntervalsPerTree = 12;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/log_event.h"
-#include "gossip/select_peers.h"
+#include "spreading/select_peers.h"
 #include "wire/message.h"
 
 namespace grapevine::membership {

@@ -14,9 +14,9 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "gossip/intake.h"
-#include "gossip/peer_view.h"
-#include "gossip/pull_engine.h"
+#include "spreading/intake.h"
+#include "spreading/peer_view.h"
+#include "spreading/pull_engine.h"
 #include "msp/identity_mapper.h"
 #include "msp/message_crypto.h"
 

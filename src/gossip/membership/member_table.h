@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/executor.h"
-#include "gossip/peer_view.h"
+#include "spreading/peer_view.h"
 #include "wire/message.h"
 #include "wire/pki_id_map.h"
 

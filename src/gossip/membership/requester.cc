@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "gossip/transfer_watch.h"
+#include "spreading/transfer_watch.h"
 #include "membership/disclosure.h"
 
 namespace grapevine::membership {

@@ -9,7 +9,7 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "gossip/peer_view.h"
+#include "spreading/peer_view.h"
 #include "membership/config.h"
 #include "membership/own_alive.h"
 

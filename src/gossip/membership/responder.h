@@ -10,7 +10,7 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "gossip/intake.h"
+#include "spreading/intake.h"
 #include "membership/alive_admission.h"
 
 namespace grapevine::membership {

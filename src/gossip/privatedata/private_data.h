@@ -21,14 +21,14 @@
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "privatedata/config.h"
-#include "privatedata/gathering/set_writer.h"
+#include "privatestore/config.h"
+#include "privatestore/gathering/set_writer.h"
 #include "privatedata/sharing/block_companion.h"
 #include "privatedata/sharing/push_receiver.h"
 #include "privatedata/sharing/set_distributor.h"
 #include "privatedata/sharing/set_responder.h"
-#include "privatedata/store/query_guard.h"
-#include "privatedata/store/store_workers.h"
+#include "privatestore/store/query_guard.h"
+#include "privatestore/store/store_workers.h"
 #include "privatedata/waiting/set_collector.h"
 
 namespace grapevine::privatedata {

@@ -12,8 +12,8 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
-#include "gossip/request_budget.h"
-#include "gossip/transfer_watch.h"
+#include "spreading/request_budget.h"
+#include "spreading/transfer_watch.h"
 #include "ledger/block_sink.h"
 #include "msp/message_crypto.h"
 #include "statetransfer/block_plan.h"

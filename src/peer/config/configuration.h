@@ -15,7 +15,7 @@
 #include "chaincode/config.h"
 #include "delivery/config.h"
 #include "election/config.h"
-#include "privatedata/config.h"
+#include "privatestore/config.h"
 #include "statetransfer/config.h"
 
 namespace grapevine::config {

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "base/workers.h"
 #include "channel/channel_member.h"
-#include "gossip/peer.h"
+#include "spreading/peer.h"
 #include "msp/block.h"
 
 namespace grapevine::embedding {

@@ -11,7 +11,7 @@
 #include "launching/package_build.h"
 #include "rpc/proxy.h"
 #include "rpc/tls.h"
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 

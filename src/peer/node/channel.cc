@@ -6,15 +6,15 @@
 #include <utility>
 
 #include "channel/config_update.h"
-#include "follower/collection_lookup.h"
-#include "node/applications/follower_view.h"
+#include "committer/collection_lookup.h"
+#include "node/applications/committer_view.h"
 #include "node/blocks/block_repair.h"
 #include "node/blocks/block_upkeep.h"
 #include "node/blocks/snapshot_queue.h"
 #include "node/serving/channel_serving.h"
 #include "node/serving/unseen_organizations.h"
 #include "node/supply/block_supply.h"
-#include "privatedata/reading/committed_values.h"
+#include "privatestore/reading/committed_values.h"
 #include "services/members.h"
 
 namespace grapevine::node {

@@ -1,5 +1,5 @@
 // Makes a node's services for applications. This is the one place where a new service is wired: it gets the table's
-// views, in which it finds its channels and keeps its state (follower/channel_directory.h).
+// views, in which it finds its channels and keeps its state (committer/channel_directory.h).
 #include <algorithm>
 #include <set>
 #include <utility>

@@ -10,7 +10,7 @@
 #include "base/utc_time.h"
 #include "http/host_name.h"
 #include "operations/operations_text.h"
-#include "view/page.h"
+#include "webui/page.h"
 
 namespace grapevine::runtime {
 

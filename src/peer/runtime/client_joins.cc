@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "follower/follower.h"
+#include "committer/committer.h"
 #include "node/incarnation.h"
 #include "runtime/real_peer.h"
 

@@ -25,7 +25,7 @@
 #include "os/read_file.h"
 #include "rpc/proxy.h"
 #include "runtime/setting_inputs.h"
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "storage/takeover/fabric_eraser.h"
+#include "datafolder/takeover/fabric_eraser.h"
 
 namespace grapevine::node {
 class Channel;

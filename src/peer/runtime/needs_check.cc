@@ -10,10 +10,10 @@
 #include "node/channels/declarations.h"
 #include "os/read_file.h"
 #include "runtime/real_peer.h"
-#include "storage/left_out_channels.h"
-#include "storage/takeover/fabric_needs.h"
-#include "storage/takeover/fabric_snapshots.h"
-#include "storage/takeover/take_over_check.h"
+#include "datafolder/left_out_channels.h"
+#include "datafolder/takeover/fabric_needs.h"
+#include "datafolder/takeover/fabric_snapshots.h"
+#include "datafolder/takeover/take_over_check.h"
 
 namespace grapevine::runtime {
 

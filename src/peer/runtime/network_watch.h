@@ -12,7 +12,7 @@
 #include "base/executor.h"
 #include "operations/log_output.h"
 #include "runtime/real_peer.h"
-#include "view/record.h"
+#include "webui/record.h"
 
 namespace grapevine::runtime {
 

@@ -12,8 +12,8 @@
 #include "node/join_message.h"
 #include "node/settings/config_channel.h"
 #include "rpc/tls.h"
-#include "storage/left_out_channels.h"
-#include "storage/snapshot_ledger.h"
+#include "datafolder/left_out_channels.h"
+#include "datafolder/snapshot_ledger.h"
 
 namespace grapevine::runtime {
 

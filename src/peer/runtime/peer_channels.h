@@ -15,8 +15,8 @@
 #include "node/incarnation.h"
 #include "runtime/peer_tls.h"
 #include "runtime/real_peer.h"
-#include "storage/data_folder.h"
-#include "storage/stored_channel.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/stored_channel.h"
 
 namespace grapevine::runtime {
 

@@ -32,8 +32,8 @@
 #include "runtime/peer_files.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
-#include "storage/data_folder_check.h"
-#include "storage/takeover/take_over_check.h"
+#include "datafolder/data_folder_check.h"
+#include "datafolder/takeover/take_over_check.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "base/backoff.h"
 #include "base/damage_mark.h"
-#include "privatedata/store/committed_store.h"
+#include "privatestore/store/committed_store.h"
 
 namespace grapevine::runtime {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 
 namespace grapevine::runtime {
 

@@ -33,10 +33,10 @@
 #include "runtime/peer.h"
 #include "runtime/peer_files.h"
 #include "runtime/peer_tls.h"
-#include "storage/data_folder.h"
-#include "storage/snapshot_ledger.h"
-#include "storage/snapshot_maker.h"
-#include "storage/stored_channel.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/snapshot_ledger.h"
+#include "datafolder/snapshot_maker.h"
+#include "datafolder/stored_channel.h"
 
 namespace grapevine::node {
 class Declarations;

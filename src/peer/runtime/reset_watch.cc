@@ -7,10 +7,10 @@
 #include <iterator>
 #include <limits>
 
-#include "follower/follower.h"
+#include "committer/committer.h"
 #include "node/incarnation.h"
 #include "runtime/real_peer.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 
 namespace grapevine::runtime {
 

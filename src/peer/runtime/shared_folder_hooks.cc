@@ -1,4 +1,4 @@
-// Connects a folder that is shared with Fabric's peer to a running peer. The library `storage` does not know that peer.
+// Connects a folder that is shared with Fabric's peer to a running peer. The library `datafolder` does not know that peer.
 #include <map>
 #include <memory>
 #include <stop_token>
@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "runtime/real_peer.h"
-#include "storage/takeover/shared_folder.h"
-#include "storage/takeover/way_back.h"
+#include "datafolder/takeover/shared_folder.h"
+#include "datafolder/takeover/way_back.h"
 
 namespace grapevine::runtime {
 

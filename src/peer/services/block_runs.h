@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "base/workers.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "ledger/block_run.h"
 #include "services/done.h"
-#include "services/relay/ordered_channel.h"
+#include "services/ordered_channel.h"
 
 namespace grapevine::services {
 

@@ -8,7 +8,7 @@
 
 #include "base/environment.h"
 #include "endorsement/known_creators.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "msp/policy.h"
 #include "msp/proof_turns.h"
 #include "services/turns.h"

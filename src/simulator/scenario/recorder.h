@@ -1,4 +1,4 @@
-// Tells a record for the page (view/record.h) what happens on the stage.
+// Tells a record for the page (webui/record.h) what happens on the stage.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "scenario/meter.h"
-#include "view/record.h"
+#include "webui/record.h"
 
 namespace grapevine::scenario {
 

@@ -9,7 +9,7 @@
 
 #include "scenario/figures.h"
 #include "scenario/scenario.h"
-#include "view/record.h"
+#include "webui/record.h"
 
 namespace grapevine::scenario {
 

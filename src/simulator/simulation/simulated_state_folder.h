@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "follower/state_folder.h"
+#include "committer/state_folder.h"
 #include "simulation/simulated_disk.h"
 
 namespace grapevine::simulation {

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "client/remote_blocks.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 
 namespace grapevine::app {
 

@@ -14,8 +14,8 @@
 #include "dev/dev_log.h"
 #include "dev/dev_world.h"
 #include "dev/plan_corrections.h"
-#include "host/hosted_peer.h"
-#include "runtime/ordering/orderer.h"
+#include "admin/hosted_peer.h"
+#include "standalone/orderer.h"
 
 namespace grapevine::app {
 

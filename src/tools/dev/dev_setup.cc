@@ -14,7 +14,7 @@
 #include "dev/stored_plan.h"
 #include "os/read_file.h"
 #include "project/yaml_tree.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 
 namespace grapevine::app {
 

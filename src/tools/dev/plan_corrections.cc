@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "dev/calls/remedies.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::app {

@@ -20,7 +20,7 @@
 #include "dev/planned_identities.h"
 #include "project/names.h"
 #include "project/yaml_tree.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::app {

@@ -26,7 +26,7 @@
 #include "dev/dev_files.h"
 #include "dev/dev_protocol.h"
 #include "dev/stored_plan.h"
-#include "host/admin_client.h"
+#include "admin/admin_client.h"
 #include "os/read_file.h"
 #include "os/remove_folder.h"
 

@@ -9,9 +9,9 @@
 
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
-#include "host/conflict_explainer.h"
-#include "host/policy_explainer.h"
-#include "host/transaction_report.h"
+#include "client/decoding/conflict_explainer.h"
+#include "client/decoding/policy_explainer.h"
+#include "client/decoding/transaction_report.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "validation/transaction.h"

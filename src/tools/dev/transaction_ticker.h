@@ -7,7 +7,7 @@
 #include <string>
 
 #include "dev/calls/call_log.h"
-#include "follower/follower.h"
+#include "committer/committer.h"
 
 namespace grapevine::app {
 

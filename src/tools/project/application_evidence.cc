@@ -8,7 +8,7 @@
 #include "base/ascii.h"
 #include "project/names.h"
 #include "project/source_tokens.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::app::project {

@@ -14,7 +14,7 @@
 #include "state/memory_state.h"
 #include "support/paths.h"
 #include "support/whole_file.h"
-#include "validation/chain_judge.h"
+#include "validation/chain_validator.h"
 
 namespace grapevine::validation::testing {
 

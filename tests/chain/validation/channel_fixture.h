@@ -12,7 +12,7 @@
 #include "state/memory_state.h"
 #include "testnet/block_maker.h"
 #include "testnet/network.h"
-#include "validation/chain_judge.h"
+#include "validation/chain_validator.h"
 #include "validation/golden_folder.h"
 
 namespace grapevine::validation::testing {

@@ -14,7 +14,7 @@
 #include "state/block_step.h"
 #include "state/state_reader.h"
 #include "state/update_batch.h"
-#include "validation/chain_judge.h"
+#include "validation/chain_validator.h"
 
 namespace grapevine::validation::testing {
 

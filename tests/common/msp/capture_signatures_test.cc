@@ -5,7 +5,7 @@
 
 #include "msp/channel_config.h"
 #include "msp/fixture_network.h"
-#include "msp/identity_judge.h"
+#include "msp/identity_validation.h"
 #include "msp/serialized_identity.h"
 #include "support/fixtures.h"
 #include "wire/envelope.h"

@@ -8,7 +8,7 @@
 #include "crypto/hash.h"
 #include "msp/certificate_maker.h"
 #include "msp/fixture_network.h"
-#include "msp/identity_judge.h"
+#include "msp/identity_validation.h"
 #include "msp/msp_manager.h"
 
 namespace grapevine::msp {

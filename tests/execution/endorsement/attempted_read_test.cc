@@ -10,7 +10,7 @@
 #include "endorsement/given_state.h"
 #include "endorsement/recorded_network.h"
 #include "endorsement/state_requests.h"
-#include "follower/judged_blocks.h"
+#include "committer/validated_blocks.h"
 #include "simulation/simulated_disk.h"
 #include "support/paths.h"
 #include "wire/field_writer.h"

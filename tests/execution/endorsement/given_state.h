@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "follower/empty_state.h"
-#include "follower/judged_state.h"
+#include "committer/empty_state.h"
+#include "committer/state_view.h"
 
 namespace grapevine::endorsement::testing {
 

@@ -13,7 +13,7 @@
 
 #include "database/leveldb_index.h"
 #include "endorsement/rich_query.h"
-#include "follower/index_writer.h"
+#include "committer/index_writer.h"
 #include "query/place.h"
 #include "query/random_json.h"
 #include "simulation/simulated_disk.h"

@@ -3,8 +3,8 @@
 #include <stdexcept>
 
 #include "ledger/rwset/rwset.pb.h"
-#include "privatedata/sets/private_set.h"
-#include "privatedata/store/committed_store.h"
+#include "privatestore/sets/private_set.h"
+#include "privatestore/store/committed_store.h"
 
 namespace grapevine::endorsement::testing {
 

@@ -8,9 +8,9 @@
 
 #include "base/environment.h"
 #include "endorsement/recorded_family.h"
-#include "follower/channel_view.h"
-#include "follower/follower.h"
-#include "follower/simulated_state_folder.h"
+#include "committer/channel_view.h"
+#include "committer/committer.h"
+#include "committer/simulated_state_folder.h"
 #include "ledger/ledger.h"
 #include "node/following_view.h"
 #include "simulation/scheduler.h"

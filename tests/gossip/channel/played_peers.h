@@ -11,7 +11,7 @@
 #include "channel/channel.h"
 #include "channel/marks.h"
 #include "channel/state_info_world.h"
-#include "gossip/router.h"
+#include "spreading/router.h"
 #include "simulation/simulated_block.h"
 
 namespace grapevine::channel {

@@ -12,8 +12,8 @@
 
 #include "channel/state_info_exchange.h"
 #include "comm/comm.h"
-#include "gossip/emitter.h"
-#include "gossip/envelope_verifier.h"
+#include "spreading/emitter.h"
+#include "spreading/envelope_verifier.h"
 #include "msp/channel_mac.h"
 #include "msp/identity_mapper.h"
 #include "simulation/authority.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "comm/comm.h"
-#include "gossip/rounds.h"
+#include "spreading/rounds.h"
 #include "msp/identity_mapper.h"
 #include "simulation/authority.h"
 #include "simulation/simulated_crypto.h"

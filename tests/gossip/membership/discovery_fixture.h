@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "comm_node.h"
-#include "gossip/emitter.h"
-#include "gossip/envelope_verifier.h"
-#include "gossip/intake.h"
+#include "spreading/emitter.h"
+#include "spreading/envelope_verifier.h"
+#include "spreading/intake.h"
 #include "membership/discovery.h"
 #include "support/scripted_crypto.h"
 #include "wire/tag.h"

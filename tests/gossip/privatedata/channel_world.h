@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "privatedata/faulty_store.h"
+#include "privatestore/faulty_store.h"
 #include "privatedata/private_data.h"
 #include "privatedata/requester_world.h"
 #include "support/kept_log.h"

@@ -1,12 +1,12 @@
 // Committed private data of a complete node
 // that knows what its blocks mean.
-#include "follower/empty_state.h"
-#include "follower/trusted_blocks.h"
+#include "committer/empty_state.h"
+#include "committer/trusted_blocks.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "privatedata/private_data_world.h"
-#include "privatedata/reading/value_cursor.h"
-#include "privatedata/reading/visible_sets.h"
-#include "privatedata/sets/collection_policy.h"
+#include "privatestore/reading/value_cursor.h"
+#include "privatestore/reading/visible_sets.h"
+#include "privatestore/sets/collection_policy.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::privatedata {

@@ -8,9 +8,9 @@
 
 #include "privatedata/custody_sequences.h"
 #include "privatedata/private_data.h"
-#include "privatedata/reading/committed_values.h"
-#include "privatedata/reading/visible_sets.h"
-#include "privatedata/store/query_guard.h"
+#include "privatestore/reading/committed_values.h"
+#include "privatestore/reading/visible_sets.h"
+#include "privatestore/store/query_guard.h"
 #include "support/kept_log.h"
 #include "support/private_sets.h"
 #include "testnet/chaincode_definition.h"

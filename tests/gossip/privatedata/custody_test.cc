@@ -6,10 +6,10 @@
 #include <list>
 #include <set>
 
-#include "follower/snapshot_import.h"
-#include "follower/snapshot_writer.h"
+#include "committer/snapshot_import.h"
+#include "committer/snapshot_writer.h"
 #include "privatedata/custody_peers.h"
-#include "privatedata/store/revisit.h"
+#include "privatestore/store/revisit.h"
 #include "simulation/gossip_peer.h"
 #include "simulation/simulated_block.h"
 #include "simulation/simulated_disk.h"

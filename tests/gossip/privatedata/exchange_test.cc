@@ -5,7 +5,7 @@
 #include "base/damage_mark.h"
 #include "privatedata/channel_world.h"
 #include "privatedata/sharing/push_receivers.h"
-#include "privatedata/store/pushed_records.h"
+#include "privatestore/store/pushed_records.h"
 
 namespace grapevine::privatedata {
 namespace {

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "privatedata/played_chain.h"
-#include "privatedata/store/committed_store.h"
+#include "privatestore/played_chain.h"
+#include "privatestore/store/committed_store.h"
 #include "simulation/gossip_peer.h"
 #include "simulation/peer_network.h"
 #include "support/private_sets.h"

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "msp/block.h"
-#include "privatedata/played_chain.h"
+#include "privatestore/played_chain.h"
 #include "simulation/gossip_peer.h"
 #include "simulation/node_peer.h"
 #include "simulation/simulated_block.h"

@@ -4,8 +4,8 @@
 
 #include "base/damage_mark.h"
 #include "privatedata/channel_world.h"
-#include "privatedata/reading/visible_sets.h"
-#include "privatedata/store/imported_sets.h"
+#include "privatestore/reading/visible_sets.h"
+#include "privatestore/store/imported_sets.h"
 
 namespace grapevine::privatedata {
 namespace {

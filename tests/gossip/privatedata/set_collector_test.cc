@@ -10,7 +10,7 @@
 
 #include "privatedata/private_data.h"
 #include "privatedata/requester_world.h"
-#include "privatedata/taken_garbage.h"
+#include "privatestore/taken_garbage.h"
 #include "simulation/simulated_disk.h"
 
 namespace grapevine::privatedata {

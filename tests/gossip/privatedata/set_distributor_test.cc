@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "privatedata/played_chain.h"
+#include "privatestore/played_chain.h"
 #include "simulation/peer_network.h"
 #include "support/private_sets.h"
 

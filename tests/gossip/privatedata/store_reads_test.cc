@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "base/damage_mark.h"
-#include "privatedata/reading/committed_values.h"
-#include "privatedata/reading/visible_sets.h"
+#include "privatestore/reading/committed_values.h"
+#include "privatestore/reading/visible_sets.h"
 #include "privatedata/sharing/requested_sets.h"
-#include "privatedata/store_world.h"
+#include "privatestore/store_world.h"
 
 namespace grapevine::privatedata {
 namespace {

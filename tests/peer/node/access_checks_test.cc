@@ -7,7 +7,7 @@
 #include "endorsement/collections.h"
 #include "endorsement/execution.h"
 #include "endorsement/proposal.h"
-#include "follower/empty_state.h"
+#include "committer/empty_state.h"
 #include "msp/msp_folder.h"
 #include "ordering/access.h"
 #include "ordering/test_channel.h"

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "follower/follower_world.h"
+#include "committer/committer_world.h"
 #include "ledger/block.h"
 #include "node/agreement/agreement_votes.h"
 #include "node/given_channel.h"

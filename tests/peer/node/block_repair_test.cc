@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "follower/trusted_blocks.h"
+#include "committer/trusted_blocks.h"
 #include "ledger/sealed_files.h"
 #include "node/blocks/block_upkeep.h"
 #include "simulation/peer_network.h"

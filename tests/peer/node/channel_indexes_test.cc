@@ -8,8 +8,8 @@
 #include <string>
 
 #include "chaincode/archives.h"
-#include "follower/follower_world.h"
-#include "follower/index_cursor.h"
+#include "committer/committer_world.h"
+#include "committer/index_cursor.h"
 
 namespace grapevine::node {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "node/applications/follower_view.h"
+#include "node/applications/committer_view.h"
 
 namespace grapevine::node {
 

@@ -8,7 +8,7 @@
 #include "base/damage_mark.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "node/given_channel.h"
-#include "privatedata/played_chain.h"
+#include "privatestore/played_chain.h"
 #include "simulation/gossip_peer.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/simulated_state_folder.h"

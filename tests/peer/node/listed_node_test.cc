@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "follower/follower_world.h"
+#include "committer/committer_world.h"
 #include "node/applications/gossip_members.h"
 #include "node/channels/channel_table.h"
 #include "node/given_channel.h"

@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "discovery/protocol.pb.h"
-#include "follower/follower_world.h"
-#include "follower/snapshot_reader.h"
-#include "follower/snapshot_writer.h"
+#include "committer/committer_world.h"
+#include "committer/snapshot_reader.h"
+#include "committer/snapshot_writer.h"
 #include "gateway/gateway.pb.h"
 #include "node/following_view.h"
 #include "services/discovery_world.h"

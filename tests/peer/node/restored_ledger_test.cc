@@ -1,7 +1,7 @@
 // A peer on a backup answers no application until it has caught up.
 #include <gtest/gtest.h>
 
-#include "follower/new_ledger_note.h"
+#include "committer/new_ledger_note.h"
 #include "node/private_data_node.h"
 #include "simulation/model_orderer.h"
 

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "follower/follower_world.h"
+#include "committer/committer_world.h"
 
 namespace grapevine::node {
 namespace {

@@ -1,5 +1,5 @@
 // When a node no longer stands for an orderer.
-#include "node/relay/supply_watch.h"
+#include "node/supply/supply_watch.h"
 
 #include <gtest/gtest.h>
 

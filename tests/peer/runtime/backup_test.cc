@@ -1,5 +1,5 @@
 // Backups of a folder that was taken over: eight blocks in four files, private data and a package.
-#include "storage/backup/backup.h"
+#include "datafolder/backup/backup.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,13 +14,13 @@
 
 #include "ledger/sealed_files.h"
 #include "os/throwaway_data.h"
-#include "privatedata/store/committed_store.h"
-#include "privatedata/store/index_walk.h"
-#include "privatedata/store/transient_keys.h"
-#include "privatedata/store/transient_store.h"
+#include "privatestore/store/committed_store.h"
+#include "privatestore/store/index_walk.h"
+#include "privatestore/store/transient_keys.h"
+#include "privatestore/store/transient_store.h"
 #include "runtime/fabric_import_world.h"
-#include "storage/data_folder_check.h"
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/data_folder_check.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "support/file_damage.h"
 #include "support/private_sets.h"
 #include "support/unreadable_files.h"

@@ -12,8 +12,8 @@
 #include "runtime/fabric_import_world.h"
 #include "runtime/needs_check.h"
 #include "state/memory_state.h"
-#include "storage/takeover/preparation.h"
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/takeover/preparation.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "support/whole_file.h"
 
 namespace grapevine::runtime {

@@ -10,9 +10,9 @@
 #include "os/throwaway_data.h"
 #include "privatedata/custody_peers.h"
 #include "runtime/peer_world.h"
-#include "storage/backup/backup.h"
-#include "storage/snapshot_maker.h"
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/backup/backup.h"
+#include "datafolder/snapshot_maker.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "support/seeds.h"
 
 namespace grapevine::custody {

@@ -14,11 +14,11 @@
 
 #include "ledger/transaction_id.h"
 #include "os/throwaway_data.h"
-#include "privatedata/reading/committed_values.h"
-#include "privatedata/reading/visible_sets.h"
+#include "privatestore/reading/committed_values.h"
+#include "privatestore/reading/visible_sets.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "support/private_sets.h"
 #include "testnet/chaincode_definition.h"
 

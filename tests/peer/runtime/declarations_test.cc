@@ -16,7 +16,7 @@
 #include "operations/operations_text.h"
 #include "runtime/needs_check.h"
 #include "runtime/operations_peer.h"
-#include "runtime/ordering/orderer.h"
+#include "standalone/orderer.h"
 #include "runtime/peer_world.h"
 #include "support/paths.h"
 #include "testnet/chaincode_definition.h"

@@ -1,5 +1,5 @@
 // A node goes on with what a Fabric peer has left: tests/data/fabric-folder is the data folder of one.
-#include "storage/takeover/fabric_import.h"
+#include "datafolder/takeover/fabric_import.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -17,14 +17,14 @@
 
 #include "database/leveldb_index.h"
 #include "ledger/block_files.h"
-#include "privatedata/store/imported_sets.h"
+#include "privatestore/store/imported_sets.h"
 #include "runtime/fabric_import_world.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
-#include "storage/block_numbers_file.h"
-#include "storage/data_folder.h"
-#include "storage/takeover/linked_blocks.h"
-#include "storage/takeover/restored_blocks.h"
+#include "datafolder/block_numbers_file.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/takeover/linked_blocks.h"
+#include "datafolder/takeover/restored_blocks.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {

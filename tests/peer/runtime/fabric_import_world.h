@@ -15,9 +15,9 @@
 #include "database/leveldb_index.h"
 #include "ledger/block_files.h"
 #include "runtime/peer_world.h"
-#include "storage/data_folder.h"
-#include "storage/takeover/fabric_import.h"
-#include "storage/takeover/linked_blocks.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/takeover/fabric_import.h"
+#include "datafolder/takeover/linked_blocks.h"
 #include "support/kept_log.h"
 #include "support/paths.h"
 

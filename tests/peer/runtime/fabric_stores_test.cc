@@ -8,10 +8,10 @@
 #include <string>
 
 #include "base/random.h"
-#include "privatedata/store/imported_sets.h"
+#include "privatestore/store/imported_sets.h"
 #include "runtime/fabric_stores_world.h"
-#include "storage/takeover/fabric_missing_data.h"
-#include "storage/takeover/fabric_values_import.h"
+#include "datafolder/takeover/fabric_missing_data.h"
+#include "datafolder/takeover/fabric_values_import.h"
 #include "support/seeds.h"
 
 namespace grapevine::runtime {

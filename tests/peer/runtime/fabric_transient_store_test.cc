@@ -1,5 +1,5 @@
 // Tests the private data that is imported from the transient store of a Fabric peer.
-#include "storage/takeover/fabric_transient_store.h"
+#include "datafolder/takeover/fabric_transient_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,8 +12,8 @@
 #include "database/leveldb_index.h"
 #include "peer/transient_store.pb.h"
 #include "runtime/peer_world.h"
-#include "storage/data_folder.h"
-#include "storage/takeover/fabric_import.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/takeover/fabric_import.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 

@@ -18,8 +18,8 @@
 #include "database/leveldb_index.h"
 #include "database/storage_memory.h"
 #include "os/posix_files.h"
-#include "storage/takeover/mirror_batch.h"
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/takeover/mirror_batch.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 

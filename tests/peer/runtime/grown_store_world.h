@@ -19,7 +19,7 @@
 #include "database/storage_memory.h"
 #include "ledger/transaction_id.h"
 #include "os/throwaway_data.h"
-#include "privatedata/reading/committed_values.h"
+#include "privatestore/reading/committed_values.h"
 #include "runtime/peer_world.h"
 #include "support/private_sets.h"
 #include "testnet/chaincode_definition.h"

@@ -12,10 +12,10 @@
 
 #include "ledger/block_index.h"
 #include "peer/transient_store.pb.h"
-#include "privatedata/gathering/gatherer.h"
-#include "privatedata/played_chain.h"
+#include "privatestore/gathering/gatherer.h"
+#include "privatestore/played_chain.h"
 #include "simulation/simulated_disk.h"
-#include "storage/takeover/transient_mirror.h"
+#include "datafolder/takeover/transient_mirror.h"
 #include "support/kept_log.h"
 #include "support/private_sets.h"
 

@@ -51,8 +51,8 @@ std::map<std::string, std::string> NamesInSource() {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(testing::SourceFolder() / "src")) {
     const std::string path = entry.path().string();
     if (!path.ends_with(".cc") && !path.ends_with(".h")) continue;
-    if (path.contains("/src/simulator/simulation/") || path.contains("/src/tools/app/") ||
-        path.contains("/src/tools/dev/") || path.contains("/src/tools/host/"))
+    if (path.contains("/src/simulator/simulation/") || path.contains("/src/tools/cli/") ||
+        path.contains("/src/tools/dev/") || path.contains("/src/tools/admin/"))
       continue;
     const std::string text = Read(path);
     if (!text.contains("Metrics") && !text.contains("metrics")) continue;

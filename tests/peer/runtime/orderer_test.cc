@@ -1,4 +1,4 @@
-#include "runtime/ordering/orderer.h"
+#include "standalone/orderer.h"
 
 #include <gmock/gmock.h>
 

@@ -19,7 +19,7 @@
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "runtime/key_exchange_check.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 #include "support/listener.h"
 #include "support/peer_folder.h"
 

@@ -1,5 +1,5 @@
 // The long part of a take-over is done beside a running Fabric peer, and only that peer's blocks are trusted.
-#include "storage/takeover/preparation.h"
+#include "datafolder/takeover/preparation.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -14,15 +14,15 @@
 #include <string>
 #include <vector>
 
-#include "follower/snapshot_writer.h"
-#include "follower/state_builder.h"
-#include "follower/trusted_blocks.h"
-#include "privatedata/store/committed_store.h"
-#include "privatedata/taken_garbage.h"
+#include "committer/snapshot_writer.h"
+#include "committer/state_builder.h"
+#include "committer/trusted_blocks.h"
+#include "privatestore/store/committed_store.h"
+#include "privatestore/taken_garbage.h"
 #include "runtime/fabric_import_world.h"
-#include "storage/left_out_channels.h"
-#include "storage/takeover/shared_folder.h"
-#include "storage/takeover/take_over_check.h"
+#include "datafolder/left_out_channels.h"
+#include "datafolder/takeover/shared_folder.h"
+#include "datafolder/takeover/take_over_check.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

@@ -7,14 +7,14 @@
 #include <optional>
 #include <string>
 
-#include "follower/stored_configs.h"
-#include "follower/trusted_blocks.h"
+#include "committer/stored_configs.h"
+#include "committer/trusted_blocks.h"
 #include "ledger/block.h"
 #include "ordering/signing.h"
 #include "peer_world.h"
 #include "runtime/operations_peer.h"
-#include "storage/data_folder.h"
-#include "storage/snapshot_ledger.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/snapshot_ledger.h"
 #include "support/paths.h"
 #include "support/whole_file.h"
 

@@ -1,6 +1,6 @@
 // A node and a Fabric peer use one data folder in turns: tests/data/fabric-folder is that of a Fabric peer. That Fabric
 // peers go on with what they are given is shown by the case `turns` of tests/interop.
-#include "storage/takeover/shared_folder.h"
+#include "datafolder/takeover/shared_folder.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -21,10 +21,10 @@
 #include "runtime/configuration_file.h"
 #include "runtime/fabric_erasure_watch.h"
 #include "runtime/peer_world.h"
-#include "storage/data_folder_check.h"
-#include "storage/folder_rights.h"
-#include "storage/takeover/fabric_folder.h"
-#include "storage/takeover/fabric_transient_store.h"
+#include "datafolder/data_folder_check.h"
+#include "datafolder/folder_rights.h"
+#include "datafolder/takeover/fabric_folder.h"
+#include "datafolder/takeover/fabric_transient_store.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 

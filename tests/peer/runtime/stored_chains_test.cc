@@ -8,10 +8,10 @@
 #include <map>
 #include <string>
 
-#include "follower/stored_configs.h"
+#include "committer/stored_configs.h"
 #include "msp/block_verifier.h"
 #include "os/posix_files.h"
-#include "storage/snapshot_ledger.h"
+#include "datafolder/snapshot_ledger.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 #include "support/whole_file.h"

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "runtime/peer_world.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {

@@ -8,7 +8,7 @@
 
 #include "ledger/block_files.h"
 #include "os/posix_files.h"
-#include "storage/takeover/channel_copy.h"
+#include "datafolder/takeover/channel_copy.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 

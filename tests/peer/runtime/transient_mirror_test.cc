@@ -1,5 +1,5 @@
 // Tests single situations of the copy of private data for a Fabric peer. turns_model_test.cc combines them at random.
-#include "storage/takeover/transient_mirror.h"
+#include "datafolder/takeover/transient_mirror.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,11 +12,11 @@
 
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
-#include "privatedata/store/copied_index.h"
-#include "privatedata/store/imported_sets.h"
-#include "privatedata/taken_garbage.h"
+#include "privatestore/store/copied_index.h"
+#include "privatestore/store/imported_sets.h"
+#include "privatestore/taken_garbage.h"
 #include "runtime/mirror_world.h"
-#include "storage/takeover/fabric_missing_data.h"
+#include "datafolder/takeover/fabric_missing_data.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "follower/follower_world.h"
+#include "committer/committer_world.h"
 #include "services/gateway_world.h"
 
 namespace grapevine::services {

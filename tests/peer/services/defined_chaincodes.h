@@ -6,7 +6,7 @@
 
 #include "common/policies.pb.h"
 #include "msp/msp_principal.pb.h"
-#include "services/judged_chain.h"
+#include "services/validated_chain.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::services {

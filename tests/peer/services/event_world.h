@@ -9,7 +9,7 @@
 
 #include "peer/configuration.pb.h"
 #include "services/events/block_events.h"
-#include "services/judged_chain.h"
+#include "services/validated_chain.h"
 #include "services/listener.h"
 #include "simulation/world.h"
 #include "support/kept_log.h"

@@ -6,10 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "crypto/hash.h"
-#include "follower/follower_world.h"
+#include "committer/committer_world.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
 #include "node/following_view.h"
-#include "privatedata/store/committed_store.h"
+#include "privatestore/store/committed_store.h"
 #include "services/event_world.h"
 
 namespace grapevine::services {

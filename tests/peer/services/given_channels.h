@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 
 namespace grapevine::services {
 

@@ -6,7 +6,7 @@
 #include "ledger/block.h"
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
-#include "services/judged_chain.h"
+#include "services/validated_chain.h"
 #include "support/paths.h"
 #include "validation/golden_folder.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "orderer/ab.pb.h"
-#include "services/judged_chain.h"
+#include "services/validated_chain.h"
 #include "services/listener.h"
 #include "services/relay/orderer_blocks.h"
 #include "services/relay/orderer_broadcast.h"

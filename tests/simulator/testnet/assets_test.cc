@@ -11,7 +11,7 @@
 #include "state/memory_state.h"
 #include "testnet/block_maker.h"
 #include "testnet/chaincode_definition.h"
-#include "validation/chain_judge.h"
+#include "validation/chain_validator.h"
 
 namespace grapevine::testnet {
 namespace {

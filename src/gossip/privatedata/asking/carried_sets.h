@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/executor.h"
-#include "privatedata/sets/missing_set.h"
+#include "privatestore/sets/missing_set.h"
 
 namespace grapevine::privatedata {
 

@@ -12,8 +12,8 @@
 #include "base/random.h"
 #include "channel/state_info_exchange.h"
 #include "comm/comm.h"
-#include "privatedata/config.h"
-#include "privatedata/sets/missing_set.h"
+#include "privatestore/config.h"
+#include "privatestore/sets/missing_set.h"
 
 namespace grapevine::privatedata {
 

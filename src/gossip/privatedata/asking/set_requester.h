@@ -13,11 +13,11 @@
 #include "base/bytes.h"
 #include "base/environment.h"
 #include "channel/gossip_service.h"
-#include "gossip/request_budget.h"
-#include "gossip/transfer_watch.h"
+#include "spreading/request_budget.h"
+#include "spreading/transfer_watch.h"
 #include "privatedata/asking/givers.h"
-#include "privatedata/config.h"
-#include "privatedata/sets/missing_set.h"
+#include "privatestore/config.h"
+#include "privatestore/sets/missing_set.h"
 
 namespace grapevine::privatedata {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "ledger/rwset/rwset.pb.h"
-#include "privatedata/reading/visible_sets.h"
-#include "privatedata/sets/collection_rights.h"
+#include "privatestore/reading/visible_sets.h"
+#include "privatestore/sets/collection_rights.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::privatedata {

@@ -11,9 +11,9 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "comm/comm.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 #include "msp/message_crypto.h"
-#include "privatedata/store/committed_store.h"
+#include "privatestore/store/committed_store.h"
 
 namespace grapevine::privatedata {
 

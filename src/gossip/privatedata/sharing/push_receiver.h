@@ -11,8 +11,8 @@
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "privatedata/config.h"
-#include "privatedata/gathering/set_writer.h"
+#include "privatestore/config.h"
+#include "privatestore/gathering/set_writer.h"
 
 namespace grapevine::privatedata {
 

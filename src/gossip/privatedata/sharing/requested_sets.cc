@@ -7,11 +7,11 @@
 
 #include "crypto/hash.h"
 #include "msp/block.h"
-#include "privatedata/reading/value_finder.h"
-#include "privatedata/sets/collection_policy.h"
-#include "privatedata/sets/collection_rights.h"
-#include "privatedata/sets/committed_sets.h"
-#include "privatedata/sets/set_proof.h"
+#include "privatestore/reading/value_finder.h"
+#include "privatestore/sets/collection_policy.h"
+#include "privatestore/sets/collection_rights.h"
+#include "privatestore/sets/committed_sets.h"
+#include "privatestore/sets/set_proof.h"
 
 namespace grapevine::privatedata {
 

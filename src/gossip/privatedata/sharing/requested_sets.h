@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "follower/judged_state.h"
-#include "privatedata/store/committed_store.h"
-#include "privatedata/store/transient_store.h"
+#include "committer/state_view.h"
+#include "privatestore/store/committed_store.h"
+#include "privatestore/store/transient_store.h"
 
 namespace grapevine::privatedata {
 

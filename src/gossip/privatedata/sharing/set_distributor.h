@@ -16,9 +16,9 @@
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "privatedata/config.h"
-#include "privatedata/gathering/set_writer.h"
-#include "privatedata/sets/collection_policy.h"
+#include "privatestore/config.h"
+#include "privatestore/gathering/set_writer.h"
+#include "privatestore/sets/collection_policy.h"
 
 namespace grapevine::privatedata {
 

@@ -7,11 +7,11 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "channel/gossip_service.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "privatedata/config.h"
-#include "privatedata/gathering/set_writer.h"
+#include "privatestore/config.h"
+#include "privatestore/gathering/set_writer.h"
 
 namespace grapevine::privatedata {
 

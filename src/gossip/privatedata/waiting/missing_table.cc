@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "privatedata/gathering/block_step.h"
+#include "privatestore/gathering/block_step.h"
 #include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {

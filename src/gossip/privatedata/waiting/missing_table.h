@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "privatedata/gathering/store_job.h"
+#include "privatestore/gathering/store_job.h"
 
 namespace grapevine::privatedata {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/executor.h"
-#include "privatedata/sets/missing_set.h"
+#include "privatestore/sets/missing_set.h"
 
 namespace grapevine::privatedata {
 

@@ -12,11 +12,11 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 #include "privatedata/asking/set_requester.h"
-#include "privatedata/config.h"
-#include "privatedata/gathering/set_writer.h"
-#include "privatedata/store/committed_store.h"
+#include "privatestore/config.h"
+#include "privatestore/gathering/set_writer.h"
+#include "privatestore/store/committed_store.h"
 
 namespace grapevine::privatedata {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/inspection.h"
-#include "follower/dispute_note.h"
+#include "committer/dispute_note.h"
 #include "node/agreement/agreement_votes.h"
 #include "node/agreement/peer_comparison.h"
 #include "statetransfer/nonces.h"

@@ -15,7 +15,7 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
-#include "follower/follower.h"
+#include "committer/committer.h"
 
 namespace grapevine::node {
 

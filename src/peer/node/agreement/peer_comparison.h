@@ -9,7 +9,7 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
-#include "follower/follower.h"
+#include "committer/committer.h"
 #include "node/agreement/agreement.h"
 
 namespace grapevine::node {

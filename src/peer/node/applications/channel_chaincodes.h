@@ -13,7 +13,7 @@
 #include "chaincode/installed_packages.h"
 #include "endorsement/invocable.h"
 #include "endorsement/package_indexes.h"
-#include "follower/follower.h"
+#include "committer/committer.h"
 #include "privatedata/private_data.h"
 #include "wire/message.h"
 

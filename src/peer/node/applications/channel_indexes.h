@@ -12,7 +12,7 @@
 #include "base/environment.h"
 #include "chaincode/installed_packages.h"
 #include "endorsement/package_indexes.h"
-#include "follower/follower.h"
+#include "committer/committer.h"
 #include "privatedata/private_data.h"
 
 namespace grapevine::node {

@@ -6,7 +6,7 @@
 
 #include "ledger/block_run.h"
 #include "msp/policy.h"
-#include "privatedata/reading/visible_sets.h"
+#include "privatestore/reading/visible_sets.h"
 #include "validation/known_identities.h"
 
 namespace grapevine::node {

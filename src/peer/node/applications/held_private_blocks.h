@@ -5,8 +5,8 @@
 #include <map>
 
 #include "base/environment.h"
-#include "follower/follower.h"
-#include "follower/judged_state.h"
+#include "committer/committer.h"
+#include "committer/state_view.h"
 #include "privatedata/private_data.h"
 #include "services/events/private_blocks.h"
 

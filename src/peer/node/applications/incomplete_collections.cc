@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "privatedata/reading/completeness.h"
+#include "privatestore/reading/completeness.h"
 
 namespace grapevine::node {
 

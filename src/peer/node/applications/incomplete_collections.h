@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/environment.h"
-#include "follower/follower.h"
+#include "committer/committer.h"
 #include "privatedata/private_data.h"
 
 namespace grapevine::node {

@@ -8,7 +8,7 @@
 
 #include "base/backoff.h"
 #include "base/inspection.h"
-#include "follower/trusted_blocks.h"
+#include "committer/trusted_blocks.h"
 #include "ledger/store_sharing.h"
 
 namespace grapevine::node {

@@ -5,7 +5,7 @@
 
 #include "base/ascii.h"
 #include "base/error_cause.h"
-#include "follower/trusted_blocks.h"
+#include "committer/trusted_blocks.h"
 #include "ledger/store_sharing.h"
 
 namespace grapevine::node {

@@ -11,7 +11,7 @@
 
 #include "base/environment.h"
 #include "config/configuration.h"
-#include "follower/rebuild_check.h"
+#include "committer/rebuild_check.h"
 #include "ledger/block_maintenance.h"
 #include "ledger/ledger.h"
 #include "node/channel.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "follower/judged_blocks.h"
+#include "committer/validated_blocks.h"
 
 namespace grapevine::node {
 

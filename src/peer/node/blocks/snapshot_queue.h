@@ -10,7 +10,7 @@
 
 #include "base/environment.h"
 #include "base/job_sequence.h"
-#include "follower/follower.h"
+#include "committer/committer.h"
 #include "node/blocks/snapshot_folder.h"
 #include "services/queries/snapshot_requests.h"
 

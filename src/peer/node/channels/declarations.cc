@@ -8,7 +8,7 @@
 #include "base/backoff.h"
 #include "base/inspection.h"
 #include "config/declared.h"
-#include "follower/snapshot_reader.h"
+#include "committer/snapshot_reader.h"
 #include "msp/block.h"
 #include "node/channels/channel_table.h"
 

@@ -9,7 +9,7 @@
 #include "base/environment.h"
 #include "delivery/deliver_client.h"
 #include "election/leader_election.h"
-#include "node/relay/supply_watch.h"
+#include "node/supply/supply_watch.h"
 
 namespace grapevine::node {
 

@@ -10,8 +10,8 @@
 #include "base/environment.h"
 #include "base/observers.h"
 #include "ledger/ledger.h"
-#include "node/relay/supply_monitor.h"
-#include "services/relay/ordered_channel.h"
+#include "node/supply/supply_monitor.h"
+#include "services/ordered_channel.h"
 
 namespace grapevine::node {
 

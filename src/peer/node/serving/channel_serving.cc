@@ -10,7 +10,7 @@
 #include "channel/marks.h"
 #include "channel/withdrawal.h"
 #include "delivery/height_query.h"
-#include "follower/new_ledger_note.h"
+#include "committer/new_ledger_note.h"
 #include "node/serving/unseen_organizations.h"
 
 namespace grapevine::node {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "follower/follower.h"
+#include "committer/committer.h"
 
 namespace grapevine::node {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 
 #include "base/work_queue.h"
-#include "follower/config.h"
+#include "committer/config.h"
 
 namespace grapevine::node {
 

@@ -7,7 +7,7 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "msp/msp.h"
 #include "services/discovery/endorsement_layouts.h"
 #include "services/members.h"

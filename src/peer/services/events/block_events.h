@@ -9,7 +9,7 @@
 #include "base/transport.h"
 #include "delivery/deliver_method.h"
 #include "delivery/deliver_streams.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "services/events/block_responses.h"
 #include "services/events/private_blocks.h"
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "services/done.h"
 #include "services/events/private_blocks.h"
 

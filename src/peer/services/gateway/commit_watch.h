@@ -8,7 +8,7 @@
 #include <unordered_map>
 
 #include "base/environment.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "services/done.h"
 #include "services/gateway/outcome_reader.h"
 

@@ -12,11 +12,11 @@
 #include "base/grpc_methods.h"
 #include "base/transport.h"
 #include "delivery/orderer_sources.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "services/gateway/local_queries.h"
 #include "services/members.h"
 #include "services/queries/endorser.h"
-#include "services/relay/ordered_channel.h"
+#include "services/ordered_channel.h"
 
 namespace grapevine::services {
 

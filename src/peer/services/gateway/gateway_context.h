@@ -20,7 +20,7 @@
 #include "services/gateway/peer_connections.h"
 #include "services/gateway/peer_progress.h"
 #include "services/gateway/settled_height.h"
-#include "services/relay/orderer_links.h"
+#include "services/broadcast/orderer_links.h"
 #include "services/shared_limit.h"
 #include "services/turns.h"
 

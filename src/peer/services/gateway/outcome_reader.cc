@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "follower/judged_blocks.h"
+#include "committer/validated_blocks.h"
 #include "services/block_runs.h"
 
 namespace grapevine::services {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "services/done.h"
 #include "services/gateway/block_outcome.h"
 

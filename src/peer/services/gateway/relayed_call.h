@@ -14,7 +14,7 @@
 #include "services/gateway/gateway_context.h"
 #include "services/gateway/proposal_request.h"
 #include "services/members.h"
-#include "services/relay/submission.h"
+#include "services/broadcast/submission.h"
 
 namespace grapevine::services {
 

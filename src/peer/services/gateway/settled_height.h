@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/executor.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 
 namespace grapevine::services {
 

@@ -4,7 +4,7 @@
 
 #include "endorsement/access.h"
 #include "services/nested_fields.h"
-#include "services/relay/repeated_id.h"
+#include "services/broadcast/repeated_id.h"
 #include "wire/in_place.h"
 
 namespace grapevine::services {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 
 namespace grapevine::services {
 

@@ -12,7 +12,7 @@
 #include "base/transport.h"
 #include "endorsement/endorser.h"
 #include "endorsement/endorser_metrics.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"

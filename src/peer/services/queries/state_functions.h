@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "endorsement/package_indexes.h"
-#include "follower/judged_state.h"
+#include "committer/state_view.h"
 
 namespace grapevine::services {
 

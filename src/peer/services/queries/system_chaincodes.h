@@ -8,7 +8,7 @@
 
 #include "base/environment.h"
 #include "endorsement/endorser.h"
-#include "follower/channel_view.h"
+#include "committer/channel_view.h"
 #include "services/queries/channel_control.h"
 
 namespace grapevine::services {

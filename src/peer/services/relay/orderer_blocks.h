@@ -10,7 +10,7 @@
 #include "delivery/deliver_streams.h"
 #include "endorsement/access.h"
 #include "services/events/block_responses.h"
-#include "services/relay/ordered_channel.h"
+#include "services/ordered_channel.h"
 
 namespace grapevine::services {
 

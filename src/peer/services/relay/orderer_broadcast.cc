@@ -14,8 +14,8 @@
 #include "msp/consenters.h"
 #include "orderer/ab.pb.h"
 #include "services/nested_fields.h"
-#include "services/relay/repeated_id.h"
-#include "services/relay/submission.h"
+#include "services/broadcast/repeated_id.h"
+#include "services/broadcast/submission.h"
 #include "wire/field_reader.h"
 #include "wire/in_place.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "dev/calls/shown_text.h"
-#include "host/transaction_decoder.h"
+#include "client/decoding/transaction_decoder.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {

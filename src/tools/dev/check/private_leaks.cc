@@ -16,7 +16,7 @@
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "dev/calls/shown_text.h"
-#include "host/transaction_report.h"
+#include "client/decoding/transaction_report.h"
 #include "project/names.h"
 #include "project/texts.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "follower/follower.h"
+#include "committer/committer.h"
 
 namespace grapevine::app {
 

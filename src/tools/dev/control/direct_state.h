@@ -7,7 +7,7 @@
 
 #include "dev/control/state_file.h"
 #include "dev/dev_nodes.h"
-#include "host/state_report.h"
+#include "client/decoding/state_report.h"
 #include "peer/collection.pb.h"
 
 namespace grapevine::app {

@@ -10,12 +10,12 @@
 
 #include "base/files.h"
 #include "client/remote_blocks.h"
-#include "follower/snapshot_files.h"
-#include "follower/snapshot_info.h"
+#include "committer/snapshot_files.h"
+#include "committer/snapshot_info.h"
 #include "state/memory_state.h"
 #include "state/remembered_state.h"
 #include "state/state_store.h"
-#include "validation/chain_judge.h"
+#include "validation/chain_validator.h"
 
 namespace grapevine::app {
 

@@ -1,7 +1,7 @@
 // The files of the folder browser as the build puts them into the program (cmake/GrapevinePage.cmake).
 #pragma once
 
-#include "view/page_parts.h"
+#include "webui/page_parts.h"
 
 namespace grapevine::app {
 

@@ -8,7 +8,7 @@
 #include "client/remote_ledger.h"
 #include "dev/page/ledger_views.h"
 #include "dev/page/transaction_describer.h"
-#include "host/transaction_report.h"
+#include "client/decoding/transaction_report.h"
 
 namespace grapevine::app {
 

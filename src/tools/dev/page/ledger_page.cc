@@ -20,7 +20,7 @@
 #include "os/read_file.h"
 #include "services/nested_fields.h"
 #include "validation/validation_code.h"
-#include "view/page.h"
+#include "webui/page.h"
 
 namespace grapevine::app {
 

@@ -17,9 +17,9 @@
 
 #include "base/result.h"
 #include "client/peer_client.h"
-#include "follower/judged_blocks.h"
-#include "host/conflict_explainer.h"
-#include "privatedata/store/committed_store.h"
+#include "committer/validated_blocks.h"
+#include "client/decoding/conflict_explainer.h"
+#include "privatestore/store/committed_store.h"
 
 namespace grapevine::app {
 

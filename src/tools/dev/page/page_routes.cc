@@ -14,7 +14,7 @@
 #include "dev/page/browser_parts.h"
 #include "http/host_name.h"
 #include "os/worker_pool.h"
-#include "view/assembled_page.h"
+#include "webui/assembled_page.h"
 
 namespace grapevine::app {
 

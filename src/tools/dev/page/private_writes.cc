@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "privatedata/reading/committed_values.h"
+#include "privatestore/reading/committed_values.h"
 
 namespace grapevine::app {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "dev/page/ledger_views.h"
-#include "host/private_sets.h"
+#include "client/decoding/private_sets.h"
 
 namespace grapevine::app {
 

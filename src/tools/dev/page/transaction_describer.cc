@@ -8,7 +8,7 @@
 
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
-#include "host/transaction_decoder.h"
+#include "client/decoding/transaction_decoder.h"
 #include "msp/serialized_identity.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/key_change.h"

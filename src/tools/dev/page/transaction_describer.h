@@ -11,8 +11,8 @@
 
 #include "dev/page/ledger_views.h"
 #include "dev/page/private_writes.h"
-#include "host/policy_explainer.h"
-#include "host/transaction_report.h"
+#include "client/decoding/policy_explainer.h"
+#include "client/decoding/transaction_report.h"
 #include "validation/transaction.h"
 
 namespace grapevine::app {

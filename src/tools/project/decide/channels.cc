@@ -7,7 +7,7 @@
 #include "base/ascii.h"
 #include "project/decide/decisions.h"
 #include "project/names.h"
-#include "storage/data_folder.h"
+#include "datafolder/data_folder.h"
 
 namespace grapevine::app::project {
 namespace {

@@ -73,7 +73,7 @@ interface Access {
   changedBy?: string; // the place of the transaction that made it stale
 }
 
-/** host/policy_explainer.h explains it. A private key has its name here if the peer holds it. */
+/** client/decoding/policy_explainer.h explains it. A private key has its name here if the peer holds it. */
 interface PolicyFailure {
   text: string;
   kind?: 'chaincode' | 'collection' | 'key' | 'changedKey';
@@ -87,7 +87,7 @@ interface PolicyFailure {
   note?: string;
 }
 
-/** host/conflict_explainer.h explains it. */
+/** client/decoding/conflict_explainer.h explains it. */
 interface Conflict {
   parts: [text: string, link: '' | 'key' | 'changer'][];
   chaincode: string;

@@ -1,0 +1,33 @@
+// What the queries of one channel share to decide whether an incomplete collection answers (reading/completeness.h).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+
+#include "base/worker_shared.h"
+#include "privatestore/sets/set_keys.h"
+
+namespace grapevine::privatedata {
+
+// What earlier queries have found out about one collection.
+struct QueryVerdict {
+  // The damage mark, the end of the last revisit and the comparison. When these change, old sets can become missing.
+  using Epoch = std::tuple<std::string, std::uint64_t, bool>;
+
+  Epoch epoch{};
+  std::set<std::uint64_t> heights{};  // No key lacked its value in these world states.
+  std::string lacking_key{};          // The last refusal was for the key with this hash.
+  std::uint64_t lacking_from = 0;     // The search that found it began at this block.
+};
+
+struct QueryGuard {
+  // These two are set before there are readers.
+  bool accepts_every_loss = false;
+  std::string organization;
+  base::WorkerShared<std::map<CollectionName, QueryVerdict>> verdicts;
+};
+
+}  // namespace grapevine::privatedata

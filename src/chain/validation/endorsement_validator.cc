@@ -1,0 +1,179 @@
+#include "validation/endorsement_validator.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "validation/anonymous_signers.h"
+
+namespace grapevine::validation {
+
+using base::ByteView;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+struct EndorsementJudge::Question {
+  std::size_t transaction;
+  ByteView name_space;
+  const ChaincodeDefinition& definition;
+  const msp::PolicyPtr& policy;
+  const TransactionSigners& signers;
+  const msp::MspManager& manager;
+  std::vector<msp::PolicyPtr> satisfied = {};
+  // These say what was asked last, which after a refusal is its reason.
+  PolicyFailure::Kind owner = PolicyFailure::Kind::kChaincode;
+  ByteView collection = {};
+  ByteView key = {};
+
+  // Each policy is asked once.
+  Result<bool> Satisfies(const msp::PolicyPtr& asked) {
+    if (std::ranges::find(satisfied, asked) != satisfied.end()) return true;
+    GRAPEVINE_TRY(CheckDecided(*asked, manager, signers));
+    if (!asked->EvaluateSigners(signers.endorsers)) return false;
+    satisfied.push_back(asked);
+    return true;
+  }
+};
+
+EndorsementJudge::EndorsementJudge(const PreparedBlock& block, Rules rules, const state::StateReader& state,
+                                   PolicyResolver& policies)
+    : block_(block),
+      rules_(rules),
+      state_(state),
+      policies_(policies),
+      answers_(block.signers.size()),
+      first_without_action_(block.signers.size()),
+      first_undecodable_(block.signers.size()) {
+  if (rules < Rules::kV1_3) return;
+  for (std::size_t i = 0; i < answers_.size(); ++i) {
+    const ActionState action = block.block.transactions[i].action;
+    if (action == ActionState::kMissing) first_without_action_ = std::min(first_without_action_, i);
+    if (action == ActionState::kUndecodable) first_undecodable_ = std::min(first_undecodable_, i);
+    NoteMetadataWrites(i);
+  }
+}
+
+void EndorsementJudge::NoteMetadataWrites(std::size_t transaction) {
+  const auto& results = block_.block.transactions[transaction].results;
+  if (!results) return;
+  const auto note = [&](ByteView name_space, ByteView collection, const std::vector<state::MetadataWrite>& writes) {
+    for (const auto& write : writes) metadata_writes_[{name_space, collection, write.key}].push_back(transaction);
+  };
+  for (const state::NamespaceSet& set : results->namespaces) {
+    note(set.name, {}, set.metadata_writes);
+    for (const state::CollectionSet& collection : set.collections) {
+      note(set.name, collection.name, collection.metadata_writes);
+    }
+  }
+}
+
+Result<bool> EndorsementJudge::MayWrite(std::size_t transaction, ByteView name_space,
+                                        const ChaincodeDefinition& definition, const msp::PolicyPtr& policy) {
+  if (first_without_action_ < transaction) {
+    return Fail(ErrorCode::kInvalid, "it follows transaction {}, which has no action", first_without_action_);
+  }
+  Question question{
+      transaction, name_space, definition, policy, block_.signers[transaction], block_.config->msp_manager()};
+  const auto answer = Answer(question);
+  if (answer) answers_[transaction].emplace(name_space, *answer);
+  if (answer && !*answer) {
+    failures_.push_back({transaction, question.owner, std::string(name_space), std::string(question.collection),
+                         std::string(question.key)});
+  }
+  return answer;
+}
+
+Result<bool> EndorsementJudge::Answer(Question& question) {
+  if (rules_ < Rules::kV1_3) {
+    if (question.signers.has_garbage_endorser) return false;
+    return question.Satisfies(question.policy);
+  }
+  bool writes = false;
+  const auto check = [&](ByteView collection, const auto& keys) -> Result<bool> {
+    for (const auto& write : keys) {
+      writes = true;
+      const auto may_write = MayWriteKey(question, collection, write.key);
+      if (!may_write || !*may_write) return may_write;
+    }
+    return true;
+  };
+  for (const state::NamespaceSet& set : block_.block.transactions[question.transaction].results->namespaces) {
+    if (set.name != question.name_space) continue;
+    if (auto good = check({}, set.writes); !good || !*good) return good;
+    if (auto good = check({}, set.metadata_writes); !good || !*good) return good;
+    for (const state::CollectionSet& collection : set.collections) {
+      if (auto good = check(collection.name, collection.writes); !good || !*good) return good;
+    }
+    for (const state::CollectionSet& collection : set.collections) {
+      if (auto good = check(collection.name, collection.metadata_writes); !good || !*good) return good;
+    }
+  }
+  if (writes) return true;
+  return question.Satisfies(question.policy);
+}
+
+Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collection, ByteView key) {
+  if (first_undecodable_ < question.transaction) {
+    return Fail(ErrorCode::kInvalid, "it writes after transaction {}, which does not decode", first_undecodable_);
+  }
+  question.collection = collection;
+  question.key = key;
+  question.owner = PolicyFailure::Kind::kChangedKey;
+  GRAPEVINE_ASSIGN(const auto& changed, HasNewPolicy(question, collection, key));
+  if (changed) return false;
+  GRAPEVINE_ASSIGN(const auto& own_policy, PolicyOfKey(question.name_space, collection, key));
+  if (!own_policy.empty()) {
+    if (rules_ >= Rules::kV2_0 && !msp::IsSignaturePolicy(own_policy)) {
+      return Fail(ErrorCode::kInvalid, "it writes a key whose own policy does not decode");
+    }
+    question.owner = PolicyFailure::Kind::kKey;
+    return question.Satisfies(policies_.Signature(own_policy));
+  }
+  question.owner = PolicyFailure::Kind::kChaincode;
+  if (collection.empty() || rules_ < Rules::kV2_0) return question.Satisfies(question.policy);
+  GRAPEVINE_ASSIGN(const auto& policy, PolicyOfCollection(question, collection));
+  if (policy != nullptr) question.owner = PolicyFailure::Kind::kCollection;
+  return question.Satisfies(policy != nullptr ? policy : question.policy);
+}
+
+Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView collection, ByteView key) const {
+  const auto writers = metadata_writes_.find({question.name_space, collection, key});
+  if (writers == metadata_writes_.end()) return false;
+  bool changed = false;
+  for (const std::size_t writer : writers->second) {
+    if (writer >= question.transaction) break;
+    if (duplicates_.contains(writer)) continue;
+    const auto answer = answers_[writer].find(question.name_space);
+    if (answer == answers_[writer].end()) {
+      return Fail(ErrorCode::kInvalid,
+                  "it writes a key whose policy transaction {} changes, which was refused before its endorsements "
+                  "were looked at",
+                  writer);
+    }
+    changed = changed || answer->second;
+  }
+  return changed;
+}
+
+Result<std::string> EndorsementJudge::PolicyOfKey(ByteView name_space, ByteView collection, ByteView key) const {
+  const auto metadata = collection.empty() ? state_.MetadataOf(name_space, key)
+                                           : state_.MetadataOf(state::HashedNamespace(name_space, collection), key);
+  if (!metadata) return std::unexpected(metadata.error());
+  return KeyPolicyIn(*metadata);
+}
+
+Result<msp::PolicyPtr> EndorsementJudge::PolicyOfCollection(const Question& question, ByteView collection) {
+  if (question.definition.is_legacy) return nullptr;
+  if (collection.starts_with(kImplicitCollectionPrefix)) {
+    return policies_.ImplicitCollection(std::string(collection.substr(kImplicitCollectionPrefix.size())));
+  }
+  const auto found = question.definition.collections->find(collection);
+  if (found == question.definition.collections->end()) {
+    return msp::MakeRejectingPolicy("of collection " + std::string(collection));
+  }
+  const std::string& own_policy = found->second.endorsement_policy;
+  return own_policy.empty() ? msp::PolicyPtr() : policies_.Application(own_policy);
+}
+
+}  // namespace grapevine::validation

@@ -1,0 +1,12 @@
+// The help of a command of `peer`. Pure functions.
+#pragma once
+
+#include <string>
+
+#include "cli/peer/command_tree.h"
+
+namespace grapevine::app {
+
+std::string PeerHelp(const ParsedCommand& parsed);
+
+}  // namespace grapevine::app

@@ -1,0 +1,190 @@
+// What no honest orderer delivers, and what has no outcome: the recorded chains cannot show it.
+#include "validation/chain_validator.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "validation/channel_fixture.h"
+
+namespace grapevine::validation::testing {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class ChainJudgeTest : public ::testing::Test {
+ protected:
+  std::vector<int> Codes(const std::vector<std::string>& envelopes) {
+    const auto codes = channel_.Judge(envelopes);
+    EXPECT_TRUE(codes) << codes.error().message;
+    return codes.value_or(std::vector<int>());
+  }
+  // Why a block cannot be judged.
+  std::string Undefined(const std::vector<std::string>& envelopes) {
+    const auto codes = channel_.Judge(envelopes);
+    EXPECT_FALSE(codes);
+    if (codes) return {};
+    EXPECT_EQ(codes.error().code, base::ErrorCode::kInvalid);
+    return codes.error().message;
+  }
+  Draft Good(const std::string& chaincode = "any") {
+    Draft draft;
+    draft.chaincode = chaincode;
+    draft.EndorsedBy(channel_.peer(0));
+    return draft;
+  }
+
+  Channel channel_;
+};
+
+TEST_F(ChainJudgeTest, RefusesWhatDoesNotDecode) {
+  const std::string good = channel_.Make(Good().Write("a"));
+  EXPECT_THAT(Codes({good, "garbage", std::string("\x0a\x02zz", 4), std::string("\x0a\x02\x0a\x00", 4)}),
+              ElementsAre(0, 255, 2, 3));
+}
+
+TEST_F(ChainJudgeTest, RefusesConfigurationUpdatesOnceTheirCreatorIsKnown) {
+  Draft update = Good();
+  update.change_header = [](common::ChannelHeader& header) { header.set_type(common::CONFIG_UPDATE); };
+  std::string forged = channel_.Make(update);
+  forged.back() = static_cast<char>(forged.back() ^ 1);  // within the signature
+  EXPECT_THAT(Codes({channel_.Make(update), forged}), ElementsAre(7, 4));
+}
+
+// The block has more endorsements than one batch of signatures, and enough for precomputed keys.
+TEST_F(ChainJudgeTest, EachVerdictOfABatchReachesItsOwnTransaction) {
+  std::vector<std::string> envelopes;
+  std::vector<int> expected;
+  for (int i = 0; i < 100; ++i) {
+    // One peer endorses twice; the low two bits say which of its signatures are spoilt.
+    Draft draft = Good().EndorsedBy(channel_.peer(0)).Write(std::to_string(i));
+    draft.change_action = [i](protos::ChaincodeActionPayload& payload) {
+      for (const int k : {0, 1}) {
+        char& last = payload.mutable_action()->mutable_endorsements(k)->mutable_signature()->back();
+        last = static_cast<char>(last ^ (i >> k & 1));
+      }
+    };
+    std::string& envelope = envelopes.emplace_back(channel_.Make(draft));
+    const bool is_forged = i % 7 == 0;
+    if (is_forged) envelope.back() = static_cast<char>(envelope.back() ^ 1);
+    expected.push_back(is_forged ? 4 : i % 4 == 3 ? 10 : 0);
+  }
+  EXPECT_EQ(Codes(envelopes), expected);
+}
+
+TEST_F(ChainJudgeTest, RefusesOtherChannels) {
+  Draft other = Good();
+  other.change_header = [](common::ChannelHeader& header) { header.set_channel_id("other"); };
+  EXPECT_THAT(Codes({channel_.Make(other)}), ElementsAre(4));
+}
+
+TEST_F(ChainJudgeTest, StopsAtATransactionWithoutHeader) {
+  EXPECT_THAT(Undefined({std::string("\x0a\x02\x12\x00", 4)}), HasSubstr("does not define"));
+}
+
+TEST_F(ChainJudgeTest, StopsAtAnActionWithoutContent) {
+  Draft empty = Good();
+  empty.change_action = [](protos::ChaincodeActionPayload& payload) { payload.clear_action(); };
+  EXPECT_THAT(Undefined({channel_.Make(empty)}), HasSubstr("block 1, transaction 0: it lacks a part"));
+}
+
+TEST_F(ChainJudgeTest, StopsAtWhatFollowsATransactionWithoutAction) {
+  Draft none = Good();
+  none.change_transaction = [](protos::Transaction& transaction) { transaction.clear_actions(); };
+  const std::string without = channel_.Make(none);
+  EXPECT_THAT(Undefined({without, channel_.Make(Good())}), HasSubstr("transaction 1: it follows transaction 0"));
+  EXPECT_THAT(Codes({channel_.Make(Good()), without}), ElementsAre(0, 5));
+}
+
+TEST_F(ChainJudgeTest, StopsAtAWriteBehindSomethingUndecodable) {
+  Draft garbage = Good();
+  garbage.change_transaction = [](protos::Transaction& transaction) {
+    transaction.mutable_actions(0)->set_payload("x");
+  };
+  const std::string undecodable = channel_.Make(garbage);
+  EXPECT_THAT(Undefined({undecodable, channel_.Make(Good().Write("a"))}), HasSubstr("it writes after transaction 0"));
+  EXPECT_THAT(Codes({undecodable, channel_.Make(Good())}), ElementsAre(5, 0));
+}
+
+TEST_F(ChainJudgeTest, StopsIfNobodyCanTellWhoMayWriteAKey) {
+  Draft refused = Good().SetPolicy("k", AnyMemberOf({"Org2MSP"}));
+  refused.change_transaction = [](protos::Transaction& transaction) { transaction.mutable_actions(0)->clear_header(); };
+  const std::string earlier = channel_.Make(refused);
+  EXPECT_THAT(Undefined({earlier, channel_.Make(Good().Write("k"))}), HasSubstr("whose policy transaction 0 changes"));
+  EXPECT_THAT(Codes({earlier, channel_.Make(Good().Write("other"))}), ElementsAre(5, 0));
+}
+
+TEST_F(ChainJudgeTest, StopsAtACollectionThatDoesNotExist) {
+  EXPECT_THAT(Undefined({channel_.Make(Good().WritePrivate("nowhere"))}), HasSubstr("collection 'nowhere'"));
+  Draft unendorsed;
+  EXPECT_THAT(Undefined({channel_.Make(unendorsed.WritePrivate("nowhere"))}), HasSubstr("collection 'nowhere'"));
+  EXPECT_THAT(Codes({channel_.Make(Good().WritePrivate("_implicit_org_Org1MSP"))}), ElementsAre(0));
+}
+
+TEST_F(ChainJudgeTest, StopsAtAKeyPolicyThatDoesNotDecode) {
+  EXPECT_THAT(Codes({channel_.Make(Good().Write("k").SetPolicy("k", "x"))}), ElementsAre(0));
+  EXPECT_THAT(Undefined({channel_.Make(Good().Write("k"))}), HasSubstr("own policy does not decode"));
+  EXPECT_THAT(Codes({channel_.Make(Good().Write("other"))}), ElementsAre(0));
+}
+
+TEST_F(ChainJudgeTest, StopsAtAPluginOfOthers) {
+  channel_.Define("special", AsApplicationPolicy(AnyMemberOf({"Org1MSP"})), "own rules");
+  EXPECT_THAT(Undefined({channel_.Make(Good("special"))}), HasSubstr("plugin 'own rules'"));
+}
+
+TEST_F(ChainJudgeTest, ResolvesReferencesAsPeersDo) {
+  channel_.Define("absolute", Reference("/Channel/Application/Org1MSP/Readers"));
+  channel_.Define("relative", Reference("Application/Org1MSP/Readers"));
+  channel_.Define("unknown", Reference("/Channel/Application/Nobody"));
+  channel_.Define("root", Reference("/Channel"));
+  Draft stranger;
+  stranger.chaincode = "absolute";
+  stranger.EndorsedBy(channel_.peer(1));
+  EXPECT_THAT(Codes({channel_.Make(Good("absolute")), channel_.Make(Good("relative")), channel_.Make(Good("unknown")),
+                     channel_.Make(stranger)}),
+              ElementsAre(0, 0, 10, 10));
+  EXPECT_THAT(Undefined({channel_.Make(Good("root"))}), HasSubstr("refers to '/Channel'"));
+}
+
+// On the way its key is precomputed.
+TEST_F(ChainJudgeTest, JudgesWhoSignsThousandsOfTransactionsLikeEverybodyElse) {
+  std::vector<std::string> envelopes;
+  for (int i = 0; i < 1100; ++i) envelopes.push_back(channel_.Make(Good()));
+  Draft forged = Good();
+  forged.change_action = [](protos::ChaincodeActionPayload& action) {
+    std::string& signature = *action.mutable_action()->mutable_endorsements(0)->mutable_signature();
+    signature.back() = static_cast<char>(signature.back() ^ 1);
+  };
+  envelopes.push_back(channel_.Make(forged));
+  std::vector<int> codes = Codes(envelopes);
+  ASSERT_EQ(codes.size(), envelopes.size());
+  EXPECT_EQ(codes.back(), 10);
+  codes.pop_back();
+  EXPECT_THAT(codes, ::testing::Each(0));
+}
+
+TEST_F(ChainJudgeTest, RefusesTransactionIdsOfEarlierBlocks) {
+  const std::string once = channel_.Make(Good());
+  EXPECT_THAT(Codes({once, once}), ElementsAre(0, 9));
+  EXPECT_THAT(Codes({once}), ElementsAre(9));
+}
+
+TEST_F(ChainJudgeTest, ARepeatedTransactionChangesNoPolicy) {
+  const std::string repeated = channel_.Make(Good().Write("k").SetPolicy("k", AnyMemberOf({"Org1MSP"})));
+  EXPECT_THAT(Codes({repeated}), ElementsAre(0));
+  Draft stranger;
+  stranger.chaincode = "any";
+  stranger.EndorsedBy(channel_.peer(1)).Write("k");
+  EXPECT_THAT(Codes({repeated, channel_.Make(Good().Write("k")), channel_.Make(stranger)}), ElementsAre(9, 0, 10));
+}
+
+TEST_F(ChainJudgeTest, StopsAtAnUpdateThatNoAdministratorHasSigned) {
+  const testnet::Network network({});
+  testnet::BlockMaker blocks(network, testnet::LoopbackChannel(network, 7000));
+  const std::string block = blocks.NextConfig({{{"Orderer"}, "BatchSize", testnet::BatchSizeValue(5)}}, {});
+  EXPECT_THAT(Undefined({std::string(msp::ParseBlock(block)->transactions.front())}),
+              HasSubstr("/Channel/Orderer/BatchSize not satisfied"));
+}
+
+}  // namespace
+}  // namespace grapevine::validation::testing
