@@ -10,11 +10,11 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace grapevine;
   const std::string text(reinterpret_cast<const char*>(data), size);
-  static_cast<void>(runtime::DecodeBackupContents(text));
-  const auto contents = runtime::DecodeBackupContents(crypto::Sha256(text).ToHex() + "\n" + text);
+  static_cast<void>(datafolder::DecodeBackupContents(text));
+  const auto contents = datafolder::DecodeBackupContents(crypto::Sha256(text).ToHex() + "\n" + text);
   if (!contents) return 0;
-  const std::string encoded = runtime::EncodeBackupContents(*contents);
-  const auto again = runtime::DecodeBackupContents(encoded);
-  if (!again || runtime::EncodeBackupContents(*again) != encoded) std::abort();
+  const std::string encoded = datafolder::EncodeBackupContents(*contents);
+  const auto again = datafolder::DecodeBackupContents(encoded);
+  if (!again || datafolder::EncodeBackupContents(*again) != encoded) std::abort();
   return 0;
 }

@@ -32,7 +32,7 @@ struct ValidatingPeer {
     node::AppliedConfiguration configuration;
     configuration.join.organizations = {kOrg1, kOrg2};
     Require(peer.Start() &&
-                peer.Join({.name = kChannel, .genesis = genesis, .configuration = configuration, .judges = true}),
+                peer.Join({.name = kChannel, .genesis = genesis, .configuration = configuration, .validates = true}),
             "the peer starts");
     Await([this] { return peer.Find(kChannel) != nullptr; }, "the peer joins");
   }
@@ -53,7 +53,7 @@ struct ValidatingPeer {
     for (std::uint64_t i = peer.height(kChannel); i < kHeight; ++i) {
       channel().blocks().Offer(i, blocks[i], ledger::BlockOrigin::kOrderer, [](const auto&) {}).Detach();
     }
-    Await([this] { return channel().follower()->height() == kHeight; }, "the peer commits the orderer's blocks");
+    Await([this] { return channel().committer()->height() == kHeight; }, "the peer commits the orderer's blocks");
     std::vector<base::Bytes> read;
     const base::Handle reading =
         channel().ReadBlocks(0, kHeight - 1, SIZE_MAX, [&](const auto& result) { read = result.value(); });
@@ -116,9 +116,9 @@ class Exchange : ValidatingPeer {
                   own.metadata.at(4) == right.metadata.at(4),
               "transactions, codes and commit hashes are those of an undisturbed peer");
     }
-    Require(channel().follower()->first_disputed() == UINT64_MAX, "one peer cannot outvote another");
+    Require(channel().committer()->first_disputed() == UINT64_MAX, "one peer cannot outvote another");
     int held = 0;
-    const auto check = [&](const privatedata::SetPlace& /*place*/, base::ByteView rwset) {
+    const auto check = [&](const privatestore::SetPlace& /*place*/, base::ByteView rwset) {
       Require(rwset == set_.view(), "only the committed private data is held");
       ++held;
       return true;

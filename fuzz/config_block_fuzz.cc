@@ -1,4 +1,4 @@
-// Any bytes as a block and as a channel configuration: parsing and judging are total.
+// Any bytes as a block and as a channel configuration: parsing and validating are total.
 #include <cstddef>
 #include <cstdint>
 

@@ -68,7 +68,7 @@ struct DiscoveryClient : ConnectedClient {
   const msp::LocalMsp local = msp::LoadLocalMsp(testnet::LocalMspFolder(own, own.nodes[0]), own.msp_id,
                                                 msp::MspVersion::kV1_4_3, peer.executor().WallNow())
                                   .value();
-  services::JudgedChain chain{peer.environment()};
+  services::ValidatedChain chain{peer.environment()};
   services::GivenMembers members;
   services::GivenChannels channels{"mychannel", chain};
   services::Discovery service{peer.environment(), peer.server(), local.msp, {channels, members}};

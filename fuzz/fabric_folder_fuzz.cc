@@ -25,11 +25,11 @@ void WriteDatabase(const std::string& path, const Records& records) {
   Require(runtime::LevelDbIndex::Open(path).value()->Write(batch, false), "the database works");
 }
 
-bool CheckCommittedSets(const runtime::FabricFolder& folder, const Records& records) {
+bool CheckCommittedSets(const datafolder::FabricFolder& folder, const Records& records) {
   auto next = records.lower_bound("x\0\2\0"s);
   const auto end = records.lower_bound("x\0\3"s);
   const bool has_sets = next != end;
-  const auto visited = folder.ForEachPrivateSet("x", [&](const runtime::FabricPrivateSet& set) {
+  const auto visited = folder.ForEachPrivateSet("x", [&](const datafolder::FabricPrivateSet& set) {
     Require(next != end && set.rwset == ledger::BytesField(next->second, 2), "sets come unchanged and in order");
     std::string key = "x\0\2"s;
     for (const std::uint64_t number : {set.block, set.transaction}) ledger::AppendOrderPreserving(key, number);
@@ -46,7 +46,7 @@ bool CheckCommittedSets(const runtime::FabricFolder& folder, const Records& reco
 }  // namespace
 
 std::vector<std::string> Seeds() {
-  const std::string entry = runtime::TransientEntry{"tx", "name", 7}.Encode();
+  const std::string entry = datafolder::TransientEntry{"tx", "name", 7}.Encode();
   const std::string configs = "\x1a\x08\n\2cc\x12\2\n\0"s;
   const Records records = {{"x\0\1"s, "\7"},                                                 // the last block
                            {"x\0\2\1\7\0cc\0prices"s, "\x12\3set"},                          // a committed set
@@ -54,7 +54,7 @@ std::vector<std::string> Seeds() {
                            {"x/2\0s\1\x09"s, ""},                                            // a snapshot request
                            {"x\0T\0"s + entry, ""},
                            {"x\0P\0"s + entry, '\0' + CarriedSet("cc", "prices", "set").ToString() + configs},
-                           {runtime::MirrorKey("x", runtime::MirrorRecord::kPending, "id"), entry}};
+                           {datafolder::MirrorKey("x", datafolder::MirrorRecord::kPending, "id"), entry}};
   std::string seed = JoinParts({"\x08\1", "\x0a\7\1h\1p\1\1t\1\0"s});
   for (const auto& [key, value] : records) seed += JoinParts({key, value});
   return {seed};
@@ -74,12 +74,12 @@ bool Fuzz(std::string_view input) {
   for (const char* name : {"/ledgersData/pvtdataStore", "/ledgersData/bookkeeper", "/transientstore"})
     WriteDatabase(path + name, records);
   runtime::PosixFileSystem files;
-  const auto folder = runtime::FabricFolder::Open(files, path, path + "/copies").value();
-  const runtime::FabricLedger channel = folder->Ledgers().value().at(0);
+  const auto folder = datafolder::FabricFolder::Open(files, path, path + "/copies").value();
+  const datafolder::FabricLedger channel = folder->Ledgers().value().at(0);
   Require(channel.is_leaving == folder->Channels().value().empty() && channel.is_leaving != channel.obstacle.empty(),
           "a channel is either listed or explained");
   std::size_t uncommitted = 0;
-  const auto count = [&](const privatedata::PushedSet& /*set*/) {
+  const auto count = [&](const privatestore::PushedSet& /*set*/) {
     ++uncommitted;
     return base::Result<void>();
   };

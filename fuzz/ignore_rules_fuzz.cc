@@ -8,8 +8,8 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  grapevine::app::SourceList().Add(text);
-  grapevine::app::IgnoreRules rules;
+  grapevine::tools::SourceList().Add(text);
+  grapevine::tools::IgnoreRules rules;
   rules.Add("/a", text);
   static_cast<void>(rules.Excludes("/a/b/c/d.js", false));
   if (rules.Excludes("/b", true)) std::abort();

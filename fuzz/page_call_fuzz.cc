@@ -18,12 +18,12 @@ std::string CallWith(base::ByteView value) {
 std::vector<std::string> Seeds() { return {CallWith("value")}; }
 
 bool Fuzz(std::string_view input) {
-  const app::ChaincodeRequest request = app::ParsePageCall(CallWith(input)).value().request;
+  const tools::ChaincodeRequest request = tools::ParsePageCall(CallWith(input)).value().request;
   Require(request.arguments.at(1) == input && request.transient.at("key") == input, "values arrive unchanged");
-  const auto call = app::ParsePageCall(std::string(input));
+  const auto call = tools::ParsePageCall(std::string(input));
   if (call) {
     Require(call->request.chaincode != "_lifecycle", "the page cannot call _lifecycle");
-    Require(!app::ParsePageCall(std::string(input.substr(0, input.find('}')))), "an incomplete call is refused");
+    Require(!tools::ParsePageCall(std::string(input.substr(0, input.find('}')))), "an incomplete call is refused");
   } else {
     Require(call.error().code == base::ErrorCode::kInvalid || call.error().code == base::ErrorCode::kDenied,
             "a refusal is a client's error");

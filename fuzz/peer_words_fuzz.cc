@@ -13,23 +13,23 @@
 #include "client/grpc_target.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  namespace app = grapevine::app;
-  static const app::PeerCommand root = app::PeerCommandTree();
+  namespace tools = grapevine::tools;
+  static const tools::PeerCommand root = tools::PeerCommandTree();
   const std::string text(reinterpret_cast<const char*>(data), size);
-  static_cast<void>(app::ParseChaincodeArguments(text));
-  static_cast<void>(app::ParseTransientMap(text));
-  static_cast<void>(app::EndpointOfTarget(text));
-  app::HostOfOverride(text);
-  static_cast<void>(app::FormatLogLine(text, {.message = "message"}));
+  static_cast<void>(tools::ParseChaincodeArguments(text));
+  static_cast<void>(tools::ParseTransientMap(text));
+  static_cast<void>(tools::EndpointOfTarget(text));
+  tools::HostOfOverride(text);
+  static_cast<void>(tools::FormatLogLine(text, {.message = "message"}));
   protos::Response response;
   response.set_payload(text);
-  app::GoText(response);
+  tools::GoText(response);
   std::vector<std::string> words;
   std::istringstream lines(text);
   for (std::string word; std::getline(lines, word);) words.push_back(word);
-  if (const auto parsed = app::ParsedCommand::Parse(root, words)) {
+  if (const auto parsed = tools::ParsedCommand::Parse(root, words)) {
     static_cast<void>(parsed->CheckRequired());
-    app::PeerHelp(*parsed);
+    tools::PeerHelp(*parsed);
   }
   return 0;
 }

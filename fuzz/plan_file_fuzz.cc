@@ -10,21 +10,21 @@
 #include "dev/stored_plan.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  namespace app = grapevine::app;
+  namespace tools = grapevine::tools;
   const std::string text(reinterpret_cast<const char*>(data), size);
-  static_cast<void>(app::ParsePlan(text));
-  auto plan = app::ParsePlanFile(text, "file");
-  if (!plan || !app::CompleteChannels({}, *plan)) return 0;
+  static_cast<void>(tools::ParsePlan(text));
+  auto plan = tools::ParsePlanFile(text, "file");
+  if (!plan || !tools::CompleteChannels({}, *plan)) return 0;
   const auto check_inside = [](const std::string& path) {
     if (path.starts_with('/') || ("/" + path + "/").contains("/../")) std::abort();
   };
-  for (const app::DevOrganization& organization : plan->organizations) {
+  for (const tools::DevOrganization& organization : plan->organizations) {
     check_inside(organization.folder);
     check_inside(organization.connection_profile);
     if (organization.ca) check_inside(organization.ca->home);
   }
-  for (const app::DevCopy& copy : plan->copies) check_inside(copy.to);
-  const auto stored = app::ParsePlan(app::PlanText(*plan));
-  if (!stored || !app::FindDifference(*stored, *plan).empty()) std::abort();
+  for (const tools::DevCopy& copy : plan->copies) check_inside(copy.to);
+  const auto stored = tools::ParsePlan(tools::PlanText(*plan));
+  if (!stored || !tools::FindDifference(*stored, *plan).empty()) std::abort();
   return 0;
 }

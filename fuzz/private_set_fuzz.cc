@@ -21,35 +21,35 @@ std::vector<std::string> Seeds() {
 bool Fuzz(std::string_view input) {
   using namespace privatedata;
   const auto is_purged = [](base::ByteView hash) { return hash[0] % 2 == 0; };
-  std::vector<std::string> written = WrittenKeyHashes(input);
-  std::vector<std::string> metadata = KeysWithMetadata(input);
-  const std::string named = NamedKeyHashes(input);
+  std::vector<std::string> written = privatestore::WrittenKeyHashes(input);
+  std::vector<std::string> metadata = privatestore::KeysWithMetadata(input);
+  const std::string named = privatestore::NamedKeyHashes(input);
   for (const std::string& hash : written) Require(named.contains(hash), "the lists of keys agree");
   if (written.empty()) return false;
-  const std::string rest = WithoutKeys(input, is_purged);
+  const std::string rest = privatestore::WithoutKeys(input, is_purged);
   std::erase_if(written, is_purged);
   std::erase_if(metadata, [&](const std::string& name) { return is_purged(crypto::Sha256(name).view()); });
-  Require(WrittenKeyHashes(rest) == written && KeysWithMetadata(rest) == metadata, "a purge removes exactly its keys");
+  Require(privatestore::WrittenKeyHashes(rest) == written && privatestore::KeysWithMetadata(rest) == metadata, "a purge removes exactly its keys");
 
   const std::string key = crypto::Sha256("key").ToString();
   const std::string value = crypto::Sha256("value").ToString();
   const state::KeyWrite kept{.key = key, .value = value};
   const state::KeyWrite purged{.key = value, .value = value};
-  CommittedSet committed;
+  privatestore::CommittedSet committed;
   committed.writes = {&kept, &purged};
   committed.key_hashes = key + std::string(purged.key);
   const auto is_other = [&](base::ByteView hash) { return hash != key; };
-  const bool is_accepted = IsCommittedSet(input, committed, is_other);
-  Require(!is_accepted || ledger::BytesField(WithoutKeys(input, is_other), 3).contains("value"),
+  const bool is_accepted = privatestore::IsCommittedSet(input, committed, is_other);
+  Require(!is_accepted || ledger::BytesField(privatestore::WithoutKeys(input, is_other), 3).contains("value"),
           "the last write has the committed value");
   committed.writes = {&kept};
   committed.key_hashes = key;
-  Require(!IsCommittedSet(input, committed, is_other), "without a purge only the set's hash counts");
-  const ComparedSet compared = CompareSet(input, committed);
-  for (const WrittenValue& write : WrittenValuesOf(compared.proved)) {
+  Require(!privatestore::IsCommittedSet(input, committed, is_other), "without a purge only the set's hash counts");
+  const privatestore::ComparedSet compared = privatestore::CompareSet(input, committed);
+  for (const privatestore::WrittenValue& write : privatestore::WrittenValuesOf(compared.proved)) {
     Require(write.key == "key" && write.value == "value", "only the committed value is proved");
   }
-  Require(SubtractSet(compared.proved, MergeSets(compared.proved, compared.rest)).empty(),
+  Require(privatestore::SubtractSet(compared.proved, privatestore::MergeSets(compared.proved, compared.rest)).empty(),
           "the first set wins a merge");
   return is_accepted;
 }

@@ -15,7 +15,7 @@
 #include "project/yaml_tree.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  namespace project = grapevine::app::project;
+  namespace project = grapevine::tools::project;
   constexpr std::string_view kMark = "=== ";
   std::map<std::string, std::string> texts;
   std::string path = "configtx.yaml";

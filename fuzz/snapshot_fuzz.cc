@@ -14,7 +14,7 @@ std::vector<std::string> Seeds() {
   const std::string item = static_cast<char>(record.size()) + record;
   const std::string metadata = "\1\2\1x\1\1y\2";
   const std::string data = "\1" + item + item + item;
-  follower::SnapshotInfo info;
+  committer::SnapshotInfo info;
   for (const std::string pair : {"public_state", "txids"}) {
     info.files[pair + ".metadata"] = crypto::Sha256(metadata).ToHex();
     info.files[pair + ".data"] = crypto::Sha256(data).ToHex();
@@ -32,8 +32,8 @@ bool Fuzz(std::string_view input) {
   const std::string signable = TakePart(input);
   const std::string metadata = TakePart(input);
   const std::string data = TakePart(input);
-  append(follower::kSignableFile, signable);
-  append(follower::kAdditionalFile, "{\n    \"snapshot_hash\": \"" + crypto::Sha256(signable).ToHex() +
+  append(committer::kSignableFile, signable);
+  append(committer::kAdditionalFile, "{\n    \"snapshot_hash\": \"" + crypto::Sha256(signable).ToHex() +
                                         "\",\n    \"last_block_commit_hash\": \"\"\n}");
   for (const std::string pair : {"public_state", "txids"}) {
     append(pair + ".metadata", metadata);
@@ -43,7 +43,7 @@ bool Fuzz(std::string_view input) {
     Require(result || result.error().message.contains("/from"), "an error names the snapshot");
     return result.has_value();
   };
-  const follower::SnapshotSource snapshot{&disk, "/from"};
+  const committer::SnapshotSource snapshot{&disk, "/from"};
   const auto info = ReadSnapshotInfo(snapshot);
   const bool is_copied = succeeds(info) && succeeds(CopySnapshot(snapshot, *info, disk, "/to", {}));
   Require(!is_copied || info->files.at("public_state.data") == crypto::Sha256(data).ToHex(),

@@ -11,12 +11,12 @@ std::vector<std::string> Seeds() {
 }
 
 bool Fuzz(std::string_view input) {
-  const auto file = app::ParseStateFile(std::string(input), "");
+  const auto file = tools::ParseStateFile(std::string(input), "");
   if (!file) {
     Require(!file.error().message.empty(), "a refusal has a cause");
     return false;
   }
-  for (const app::StateFileEntry& entry : file->entries) Require(!entry.key.empty(), "each entry has a key");
+  for (const tools::StateFileEntry& entry : file->entries) Require(!entry.key.empty(), "each entry has a key");
   return true;
 }
 

@@ -31,7 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   for (const Transaction& transaction : block->transactions) {
     (void)grapevine::validation::ParseEvent(transaction.event);
-    // Whoever judges a good transaction relies on these.
+    // The validation of a good transaction relies on these.
     const bool is_complete = transaction.results && transaction.chaincode;
     if (transaction.form == Code::kValid && transaction.type == 3 && !is_complete) std::abort();
   }

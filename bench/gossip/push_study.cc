@@ -49,7 +49,7 @@ struct Setting {
 
 struct Scheme {
   const char* name;
-  gossip::RingConfig ring{};
+  spreading::RingConfig ring{};
   bool random = false;  // with fan-out 3, instead of the ring
   bool repair = true;
 };
@@ -83,12 +83,12 @@ class Study {
  public:
   Study(std::size_t size, const Setting& setting, const Scheme& scheme, std::uint64_t seed)
       : size_(size), setting_(setting), scheme_(scheme), random_(seed), nodes_(size), sent_(size) {
-    for (auto& peer : peers_ = std::vector<gossip::Peer>(size)) {
+    for (auto& peer : peers_ = std::vector<spreading::Peer>(size)) {
       std::string id;
       while (id.size() < wire::PkiId::kSize) id.push_back(static_cast<char>(random_.Below(256)));
       peer.pki_id = *wire::PkiId::From(id);
     }
-    ring_ = scheme.random ? gossip::MakeRandomPush(3, random_) : gossip::MakeRingPush(scheme.ring);
+    ring_ = scheme.random ? spreading::MakeRandomPush(3, random_) : spreading::MakeRingPush(scheme.ring);
     for (std::size_t node = 0; node < size; ++node) {
       Node& made = nodes_[node];
       made.silent = node != 0 && random_.Chance(setting.silent, 1000);
@@ -130,7 +130,7 @@ class Study {
     bool silent = false;
     std::int64_t phase = 0;  // of its rounds and its state infos
     std::vector<std::size_t> view;
-    gossip::Candidates candidates;
+    spreading::Candidates candidates;
 
     // Of the current block.
     bool has = false;
@@ -286,9 +286,9 @@ class Study {
   Setting setting_;
   Scheme scheme_;
   base::Random random_;
-  std::vector<gossip::Peer> peers_;
+  std::vector<spreading::Peer> peers_;
   std::vector<Node> nodes_;
-  std::unique_ptr<gossip::PushStrategy> ring_;
+  std::unique_ptr<spreading::PushStrategy> ring_;
   std::priority_queue<Event> queue_;
   std::uint64_t next_sequence_ = 0;
   std::int64_t now_ = 0;

@@ -265,7 +265,7 @@ const std::vector<Requirement> kRequirements = {
     {"ping-pong p50 us", 0.5},      {"idle stream KB, client", 0, 60}, {"idle stream KB, server", 0, 60},
 };
 
-bool Judge(const std::map<std::string, Figures>& all, Json& json) {
+bool CheckTargets(const std::map<std::string, Figures>& all, Json& json) {
   bool met = true;
   for (const Requirement& requirement : kRequirements) {
     double own = all.at("grapevine").at(requirement.figure);
@@ -297,7 +297,7 @@ int Orchestrate(std::size_t rounds, std::size_t scale) {
   for (const auto& [name, value] : gossip) fmt::print("{:<24} {:>14.2f}\n", name, value);
   fmt::print("\n");
   Json json = {{"rounds", rounds}, {"figures", all}, {"gossip", gossip}};
-  bool met = Judge(all, json);
+  bool met = CheckTargets(all, json);
   fmt::print("\n{}\n", json.dump());
   return met ? 0 : 1;
 }

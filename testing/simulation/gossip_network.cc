@@ -86,7 +86,7 @@ std::size_t GossipNetwork::IndexOf(const wire::PkiId& pki_id) const {
 
 std::set<std::size_t> GossipNetwork::AliveAt(std::size_t index) const {
   std::set<std::size_t> alive;
-  for (const gossip::Peer& peer : peers_[index]->gossip().Peers()) {
+  for (const spreading::Peer& peer : peers_[index]->gossip().Peers()) {
     if (const std::size_t seen = IndexOf(peer.pki_id); seen < peers_.size()) alive.insert(seen);
   }
   return alive;

@@ -62,7 +62,7 @@ bool MixedNetwork::Settle() {
   };
   StartAll();
   for (int second = 0; second < kMaxSeconds && !is_settled(); ++second) RunFor(std::chrono::seconds(1));
-  RunFor(gossip::kSettledAfter);
+  RunFor(spreading::kSettledAfter);
   return is_settled();
 }
 

@@ -43,7 +43,7 @@ std::size_t PeerNetwork::AddPeer(std::size_t organization, node::ChannelSettings
                           .gossip = options_.gossip,
                           .channel = std::move(config),
                           .host = options_.host,
-                          .judge = options_.judge};
+                          .view_state = options_.view_state};
   const std::size_t first = firsts_[organization];
   if (first < peers_.size()) options.bootstrap = {peers_[first]->endpoint()};
   if (options_.adjust) options_.adjust(peers_.size(), options);

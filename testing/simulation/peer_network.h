@@ -29,7 +29,7 @@ struct PeerNetworkOptions {
   node::ChannelSettings channel = Elected();  // every peer's, unless AddPeer gives another
   NetworkConfig network{};
   HostOptions host{};
-  std::function<std::unique_ptr<follower::JudgedState>(const ledger::Ledger& ledger)> judge{};
+  std::function<std::unique_ptr<committer::StateView>(const ledger::Ledger& ledger)> view_state{};
   std::function<void(std::size_t index, NodePeerOptions& peer)> adjust{};  // This optional hook changes single peers.
 
   // Dynamic election and state transfer.

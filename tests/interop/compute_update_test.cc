@@ -11,7 +11,7 @@
 #include "base/escaping.h"
 #include "support/seeds.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 namespace {
 
 SignedUpdate AskConfigtxlator(const std::string& folder, const ::common::Config& current, const ConfigGroup& wanted) {
@@ -50,4 +50,4 @@ TEST(ComputeUpdate, GivesTheSameConfigurationAndSignersAsConfigtxlator) {
 }
 
 }  // namespace
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -16,11 +16,11 @@ namespace {
 using namespace std::chrono_literals;  // NOLINT
 
 constexpr char kChannel[] = "mychannel";
-constexpr view::PeerIndex kPeers = 8;
-constexpr view::PeerIndex kDies = 3;
+constexpr webui::PeerIndex kPeers = 8;
+constexpr webui::PeerIndex kDies = 3;
 
-void SpreadBlock(view::Record& record, base::Duration time, std::uint64_t block, view::PeerIndex orderer) {
-  for (view::PeerIndex peer = 0; peer < kPeers; ++peer) {
+void SpreadBlock(webui::Record& record, base::Duration time, std::uint64_t block, webui::PeerIndex orderer) {
+  for (webui::PeerIndex peer = 0; peer < kPeers; ++peer) {
     if (peer == kDies && time >= 15s && time < 20s) continue;
     const bool leads = peer % 4 == 0;
     const base::Duration arrival = time + 5ms * static_cast<std::int64_t>(peer);
@@ -28,30 +28,30 @@ void SpreadBlock(view::Record& record, base::Duration time, std::uint64_t block,
                                 .channel = kChannel,
                                 .block = block,
                                 .from = leads ? orderer : peer - 1,
-                                .way = leads ? view::Way::kOrderer : view::Way::kPush});
-    record.SetProgress(arrival, peer, kChannel, {.height = block + 1, .judged = block + 1, .leader = leads});
+                                .way = leads ? webui::Way::kOrderer : webui::Way::kPush});
+    record.SetProgress(arrival, peer, kChannel, {.height = block + 1, .validated = block + 1, .leader = leads});
     record.SetTraffic(arrival, "data_msg",
                       {.messages = block * kPeers + peer, .bytes = (block * kPeers + peer) * 5000});
   }
 }
 
-view::Record MakeRecord() {
-  view::Record record({.title = "a peer that dies", .seed = 7, .version = "test"});
-  for (view::PeerIndex peer = 0; peer < kPeers; ++peer) {
+webui::Record MakeRecord() {
+  webui::Record record({.title = "a peer that dies", .seed = 7, .version = "test"});
+  for (webui::PeerIndex peer = 0; peer < kPeers; ++peer) {
     record.AddPeer({.name = "peer" + std::to_string(peer), .organization = peer < 4 ? "Org1MSP" : "Org2MSP"});
-    record.SetState(0s, peer, view::PeerState::kAlive);
+    record.SetState(0s, peer, webui::PeerState::kAlive);
     if (peer > 0) record.SetStream(0s, peer - 1, peer, true);
   }
-  const view::PeerIndex orderer =
-      record.AddPeer({.name = "orderer0", .organization = "OrdererMSP", .kind = view::PeerKind::kOrderer});
-  record.SetState(0s, orderer, view::PeerState::kAlive);
+  const webui::PeerIndex orderer =
+      record.AddPeer({.name = "orderer0", .organization = "OrdererMSP", .kind = webui::PeerKind::kOrderer});
+  record.SetState(0s, orderer, webui::PeerState::kAlive);
   for (std::uint64_t block = 1; block <= 58; ++block) {
     const base::Duration time = 500ms * static_cast<std::int64_t>(block);
     if (time == 15s) {
-      record.SetState(time, kDies, view::PeerState::kDead);
+      record.SetState(time, kDies, webui::PeerState::kDead);
       record.AddEvent(time, {.text = "crash: peer3, for: 5s", .peer = kDies, .is_fault = true, .lasts = 5s});
     }
-    if (time == 20s) record.SetState(time, kDies, view::PeerState::kAlive);
+    if (time == 20s) record.SetState(time, kDies, webui::PeerState::kAlive);
     SpreadBlock(record, time, block, orderer);
   }
   record.SetExpectations({{.text = "everybody has every block at the end", .met = true, .found = "59"}});
@@ -77,6 +77,6 @@ int main(int count, char** arguments) {
   }
   std::ifstream file(arguments[1]);
   const std::string script((std::istreambuf_iterator<char>(file)), {});
-  std::ofstream(arguments[2]) << grapevine::AddScript(grapevine::view::PageWith(grapevine::MakeRecord()), script);
+  std::ofstream(arguments[2]) << grapevine::AddScript(grapevine::webui::PageWith(grapevine::MakeRecord()), script);
   return 0;
 }

@@ -187,7 +187,7 @@ class KillTest {
     Victim victim(loop_, program_, victim_yaml_);
     victim.Start();
     victim.AwaitReady();
-    Ask(app::kAdminJoin, genesis_);
+    Ask(tools::kAdminJoin, genesis_);
     orderer_->chain().Grow(kBlocksPerSecond);
     std::uint64_t advertised = 0;
     std::uint64_t starting = 0;
@@ -223,14 +223,14 @@ class KillTest {
   }
 
   void StartOrderer() {
-    app::ReplayOrdererOptions options;
+    tools::ReplayOrdererOptions options;
     options.chain.path = (work_.path / "net/chain").string();
     options.chain.genesis = genesis_;
     options.listen = "127.0.0.1:0";
     options.tls_certificate = Read(work_.Orderer() / "tls/server.crt");
     options.tls_key = Read(work_.Orderer() / "tls/server.key");
     orderer_ = Need(
-        app::ReplayOrderer::Start(
+        tools::ReplayOrderer::Start(
             {.executor = loop_, .workers = workers_, .random = random_, .metrics = metrics_, .log = base::Logger()},
             loop_, files_, options),
         "the ordering service");
@@ -265,10 +265,10 @@ class KillTest {
     return height;
   }
   nlohmann::json Ask(const char* method, base::Bytes request) {
-    auto client = Need(app::AdminClient::Connect((work_.path / "peer0/data/grapevine/admin.sock").string()), "admin");
+    auto client = Need(tools::AdminClient::Connect((work_.path / "peer0/data/grapevine/admin.sock").string()), "admin");
     return nlohmann::json::parse(Need(client->Call(method, std::move(request)), method).ToString());
   }
-  nlohmann::json Info() { return Ask(app::kAdminGetInfo, base::Bytes(nlohmann::json{{"channel", kChannel}}.dump())); }
+  nlohmann::json Info() { return Ask(tools::kAdminGetInfo, base::Bytes(nlohmann::json{{"channel", kChannel}}.dump())); }
   std::uint64_t OwnHeight() { return Info()["height"].get<std::uint64_t>(); }
 
   // The rest of the chain at once: both get it, and every record of the victim's chain is right.
@@ -296,7 +296,7 @@ class KillTest {
   runtime::EventLoop loop_;
   runtime::WorkerPool workers_{loop_, 2};
   base::Bytes genesis_;
-  std::unique_ptr<app::ReplayOrderer> orderer_;
+  std::unique_ptr<tools::ReplayOrderer> orderer_;
   std::unique_ptr<runtime::RealPeer> observer_;
   fs::path victim_yaml_;
 };

@@ -41,14 +41,14 @@ std::string KeyOf(std::size_t round, bool is_synced) { return fmt::format("{:03}
 std::string ValueOf(const std::string& key) { return std::string(10'000, 'v') + key; }
 
 struct Stores {
-  explicit Stores(const fs::path& folder) : data(Must(runtime::DataFolder::Open(files, folder))) {
+  explicit Stores(const fs::path& folder) : data(Must(datafolder::DataFolder::Open(files, folder))) {
     Must(data->UseRules("goleveldb"));
     blocks = Must(data->OpenLedger(kChannel)).store;
     state = Must(data->state(kChannel).Open());
   }
 
   runtime::PosixFileSystem files;
-  std::unique_ptr<runtime::DataFolder> data;
+  std::unique_ptr<datafolder::DataFolder> data;
   std::unique_ptr<ledger::BlockStore> blocks;
   std::unique_ptr<base::KeyValueIndex> state;
 };
@@ -166,7 +166,7 @@ std::string SweepBackups(const fs::path& scratch, const std::vector<base::Bytes>
       return true;
     });
     while (finished < kBackups) {
-      Must(runtime::MakeBackup(
+      Must(datafolder::MakeBackup(
           files, {.peer = "peer", .data_folder = scratch / std::to_string(finished), .target = scratch / "target"}));
       ++finished;
       cut(disk);
@@ -174,7 +174,7 @@ std::string SweepBackups(const fs::path& scratch, const std::vector<base::Bytes>
   }
   std::string faults;
   for (const auto& [image, finished] : images) {
-    const auto verified = runtime::VerifyBackup(files, image, [](const std::string&, std::uint64_t) {});
+    const auto verified = datafolder::VerifyBackup(files, image, [](const std::string&, std::uint64_t) {});
     if (verified && verified->contents.channels.at(kChannel).height >= finished) continue;
     faults += fmt::format("{}: {}\n", image.filename().string(), verified ? "it is too old" : verified.error().message);
   }

@@ -64,7 +64,7 @@ class ScriptedCrypto final : public msp::MessageCrypto {
   }
   base::Handle VerifyBlock(std::string channel, std::uint64_t number, msp::Block block, msp::Done<void> done) override {
     ++block_verifications;
-    const std::optional<base::Result<void>> given = judge_block ? judge_block(block) : std::nullopt;
+    const std::optional<base::Result<void>> given = validate_block ? validate_block(block) : std::nullopt;
     return real_.VerifyBlock(
         std::move(channel), number, std::move(block),
         [given, done = std::move(done)](base::Result<void> verdict) mutable { done(given.value_or(verdict)); });
@@ -80,7 +80,7 @@ class ScriptedCrypto final : public msp::MessageCrypto {
   std::size_t busy_verifications = 0;  // so many of the next ones by channel
   std::size_t block_verifications = 0;
   // Asked when a verification begins: a verdict in the place of the real one.
-  std::function<std::optional<base::Result<void>>(const base::Bytes& block)> judge_block;
+  std::function<std::optional<base::Result<void>>(const base::Bytes& block)> validate_block;
   std::size_t verifying = 0;
   std::size_t most_verifying = 0;
   std::optional<base::ErrorCode> verify_error;  // While it is set, Verify fails with it.

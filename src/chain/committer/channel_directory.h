@@ -11,7 +11,7 @@
 #include "base/handle.h"
 #include "base/observers.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Lists the channels that are open, each as a `View`. node::ChannelTable implements it. It must outlive the services
 // that use it. Use it on one executor.
@@ -73,4 +73,4 @@ class PerChannel {
   base::Handle closed_;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

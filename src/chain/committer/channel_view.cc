@@ -4,7 +4,7 @@
 
 #include "base/error_texts.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 void ChannelView::Advance(Tip tip) {
   const bool has_grown = tip.height > tip_.height;
@@ -122,7 +122,7 @@ std::optional<base::Handle> ChannelView::WaitFor(std::optional<std::uint64_t> wa
 }
 
 base::Handle ChannelView::Freeze(UseState use, base::Task done) const {
-  return RunJob([use = std::move(use)](const JudgedState& state) mutable { use(state.Freeze()); }, std::move(done));
+  return RunJob([use = std::move(use)](const StateView& state) mutable { use(state.Freeze()); }, std::move(done));
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -15,7 +15,7 @@
 #include "committer/state_view.h"
 #include "msp/channel_config.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // node::Channel owns one while the channel serves applications, and moves it forward. All services share it, and find
 // it in ChannelViews. Use it on one executor. Each `done` runs in a later event, unless its handle is destroyed.
@@ -35,7 +35,7 @@ class ChannelView {
   // These return what can change without a new block. The functions of the view with the same names describe them, and
   // pass their height().
   struct Sources {
-    GetJudgedState state;  // Its results are not null.
+    GetStateView state;  // Its results are not null.
     std::function<std::optional<std::uint64_t>(std::uint64_t height)> current_height;
     std::function<bool(std::uint64_t height)> answers_while_behind = [](std::uint64_t) { return false; };
     // Returns the configuration of the newest stored block, or null if that is not known.
@@ -89,18 +89,18 @@ class ChannelView {
   // Fails with kUnavailable if applications must not be told the outcome of this block.
   base::Result<void> CheckUndisputed(std::uint64_t block) const;
 
-  // Reads like JudgedState::ReadByTransactionId.
+  // Reads like StateView::ReadByTransactionId.
   base::Handle ReadBlockByTransactionId(std::string id,
                                         std::move_only_function<void(base::Result<base::Bytes>)> done) const;
 
-  // Runs `job` on a worker with what is judged now; `done` gets what it returns. A job that returns
+  // Runs `job` on a worker with what is validated now; `done` gets what it returns. A job that returns
   // base::Result<base::Bytes> does not run while the state is not open: `done` gets kUnavailable.
   template <typename Job, typename Done>
   base::Handle ReadState(Job job, Done done) const {
-    using Value = std::invoke_result_t<Job&, const JudgedState&>;
+    using Value = std::invoke_result_t<Job&, const StateView&>;
     auto value = std::make_shared<std::optional<Value>>();
     return RunJob(
-        [value, job = std::move(job)](const JudgedState& state) mutable {
+        [value, job = std::move(job)](const StateView& state) mutable {
           if constexpr (std::is_same_v<Value, base::Result<base::Bytes>>) {
             value->emplace(state.is_open() ? job(state) : StateIsNotOpen());
           } else {
@@ -112,7 +112,7 @@ class ChannelView {
 
   // Awaits current_height(), and gives `use` a frozen state on a worker. If that wait fails, `use` gets its error on
   // the executor. Then `done` runs.
-  using UseState = std::move_only_function<void(base::Result<std::shared_ptr<const JudgedState>>)>;
+  using UseState = std::move_only_function<void(base::Result<std::shared_ptr<const StateView>>)>;
   base::Handle OpenState(UseState use, base::Task done);
 
   // Returns the height that a request should wait for now, or nothing if the channel refuses requests.
@@ -133,7 +133,7 @@ class ChannelView {
 
  private:
   // Runs `job` with the state on a worker, then `done` on the executor.
-  using StateTask = std::move_only_function<void(const JudgedState&)>;
+  using StateTask = std::move_only_function<void(const StateView&)>;
   base::Handle RunJob(StateTask job, base::Task done) const;
   static base::Result<base::Bytes> StateIsNotOpen();
   std::optional<base::Handle> WaitFor(std::optional<std::uint64_t> wanted, bool is_required, Reached done);
@@ -151,4 +151,4 @@ class ChannelView {
 
 using ChannelViews = ChannelDirectory<ChannelView>;
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

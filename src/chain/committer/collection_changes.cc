@@ -11,7 +11,7 @@
 #include "peer/collection.pb.h"
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 namespace {
 
@@ -74,4 +74,4 @@ std::vector<std::string> FindCollectionChanges(base::ByteView block) {
   return names;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

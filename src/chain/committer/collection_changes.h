@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "state/update_batch.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Searches the serialised block for writes of the key that holds a chaincode's collections, without decoding it. The
 // result may therefore name too many chaincodes. An empty name stands for all of them.
@@ -17,4 +17,4 @@ std::vector<std::string> FindCollectionChanges(base::ByteView block);
 // if the earlier state cannot be read. It blocks on the disk.
 bool RevokesCollectionAccess(const state::UpdateBatch& updates, const state::StateReader& earlier);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

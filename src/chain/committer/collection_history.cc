@@ -7,7 +7,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/transaction.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -133,4 +133,4 @@ Result<std::string> CollectionHistory::ReadPackage(const Package& package) const
               package.version.block, package.version.transaction, package.key);
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -15,13 +15,13 @@
 #include "committer/validated_blocks.h"
 #include "state/state_reader.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Serves one job on one thread. It caches what it has read, while chaincodes may be redefined. All calls block on the
-// disk. Implicit collections are nowhere defined, so they are not part of it. Errors are those of JudgedBlocks.
+// disk. Implicit collections are nowhere defined, so they are not part of it. Errors are those of ValidatedBlocks.
 class CollectionHistory {
  public:
-  explicit CollectionHistory(JudgedBlocks blocks) : blocks_(std::move(blocks)) {}
+  explicit CollectionHistory(ValidatedBlocks blocks) : blocks_(std::move(blocks)) {}
 
   // The serialised peer.CollectionConfigPackage that is in force for the transactions of `block`: that of the newest
   // definition in a block below it. Empty if there is none, or if it has no collections.
@@ -50,8 +50,8 @@ class CollectionHistory {
                                     Definitions& definitions) const;
   base::Result<std::string> ReadPackage(const Package& package) const;
 
-  JudgedBlocks blocks_;
+  ValidatedBlocks blocks_;
   std::map<std::string, Definitions, std::less<>> known_;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -4,14 +4,14 @@
 
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
-std::optional<base::Handle> LooksUndefined(const Follower& follower, state::StateDatabase database,
+std::optional<base::Handle> LooksUndefined(const Committer& committer, state::StateDatabase database,
                                            std::string chaincode, std::string collection, std::uint64_t height,
                                            std::move_only_function<void(bool undefined)> done) {
-  if (follower.height() == 0 || follower.height() < height) return std::nullopt;
-  return follower.Read(
-      [database, chaincode = std::move(chaincode), collection = std::move(collection)](const JudgedBlocks& blocks) {
+  if (committer.height() == 0 || committer.height() < height) return std::nullopt;
+  return committer.Read(
+      [database, chaincode = std::move(chaincode), collection = std::move(collection)](const ValidatedBlocks& blocks) {
         // Approvals of definitions are private data of the organisations themselves.
         if (chaincode == validation::kLifecycleNamespace) {
           return !base::ByteView(collection).starts_with(validation::kImplicitCollectionPrefix);
@@ -24,4 +24,4 @@ std::optional<base::Handle> LooksUndefined(const Follower& follower, state::Stat
       std::move(done));
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -9,13 +9,13 @@
 #include "base/handle.h"
 #include "committer/committer.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // `done` gets, as an event of its own, whether the collection is certainly not defined after `height` blocks or later:
 // false if it is, or if it cannot be told. Destroying the handle suppresses it. Nothing, and no `done`, while fewer
-// blocks are judged: the peer that names the collection may know more.
-std::optional<base::Handle> LooksUndefined(const Follower& follower, state::StateDatabase database,
+// blocks are validated: the peer that names the collection may know more.
+std::optional<base::Handle> LooksUndefined(const Committer& committer, state::StateDatabase database,
                                            std::string chaincode, std::string collection, std::uint64_t height,
                                            std::move_only_function<void(bool undefined)> done);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

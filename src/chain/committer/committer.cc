@@ -15,7 +15,7 @@
 #include "committer/rebuild_check.h"
 #include "committer/shown_limit.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::Bytes;
 using base::ErrorCode;
@@ -26,8 +26,8 @@ constexpr const char* kRebuildReason = "the world state is rebuilt from the bloc
 // Further blocks join the last step that waits to be shown.
 constexpr std::size_t kMaxUnshownSteps = 10'000;
 
-Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder,
-                   std::string channel, FollowerConfig config, msp::ChannelConfigPtr relative)
+Committer::Committer(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder,
+                   std::string channel, CommitterConfig config, msp::ChannelConfigPtr relative)
     : environment_(std::move(environment)),
       ledger_(ledger),
       folder_(folder),
@@ -39,7 +39,7 @@ Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, 
     Open();
     return;
   }
-  state_of_work_ = FollowerState::kNotJudged;
+  state_of_work_ = CommitterState::kNotValidated;
   reason_ = fmt::format(
       "the ledger begins with block {}, and without the blocks before it its transactions cannot be validated: to "
       "validate them, leave the channel, remove its ledger and join with the genesis block or by a snapshot",
@@ -47,9 +47,9 @@ Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, 
   environment_.log.Warn("channel {}: {}", channel_, reason_);
 }
 
-Follower::~Follower() { Close(); }
+Committer::~Committer() { Close(); }
 
-struct Follower::OpenedState {
+struct Committer::OpenedState {
   std::shared_ptr<StateBuilder> builder;
   std::shared_ptr<const OpenState> frozen;
   UndoLog* log = nullptr;
@@ -58,7 +58,7 @@ struct Follower::OpenedState {
   std::uint64_t first_disputed = 0;  // 0 if no dispute is stored
 };
 
-void Follower::Open() {
+void Committer::Open() {
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [folder = &folder_, blocks = ledger_.reader(), height = ledger_.height(), channel = channel_,
@@ -80,7 +80,7 @@ void Follower::Open() {
       [this](Result<OpenedState> opened) { Opened(std::move(opened)); });
 }
 
-void Follower::Opened(Result<OpenedState> opened) {
+void Committer::Opened(Result<OpenedState> opened) {
   if (!opened) return Failed(opened.error());
   has_restored_note_ = opened->is_restored;
   if (opened->first_disputed > 0 && dispute_.empty()) {
@@ -102,11 +102,11 @@ void Follower::Opened(Result<OpenedState> opened) {
   shown_ = {chain_, is_awaited_ ? std::move(opened->frozen) : nullptr};
   metrics_.SetHeight(heights_.validated());
   metrics_.SetShownHeight(heights_.shown());
-  state_of_work_ = FollowerState::kCurrent;
+  state_of_work_ = CommitterState::kCurrent;
   Measure();
   read_ahead_ =
       std::make_unique<ReadAhead>(environment_, ledger_.reader(), config_, heights_.validated(), chain_.config,
-                                  ReadAhead::Observers{.ready = [this] { JudgeNext(); },
+                                  ReadAhead::Observers{.ready = [this] { ValidateNext(); },
                                                        .failed = [this](const base::Error& error) { Retry(error); }},
                                   builder_->trusted_height());
   if (heights_.validated() < builder_->trusted_height()) {
@@ -119,13 +119,13 @@ void Follower::Opened(Result<OpenedState> opened) {
   if (grown) observers_.Tell();
 }
 
-void Follower::HeightChanged() {
+void Committer::HeightChanged() {
   if (read_ahead_ == nullptr) return;
   Measure();
   read_ahead_->SetEnd(ledger_.height());
 }
 
-void Follower::BlockStored(std::uint64_t number, base::ByteView block) {
+void Committer::BlockStored(std::uint64_t number, base::ByteView block) {
   constexpr std::size_t kMaxChangedChaincodes = 64;  // Further changes count for all chaincodes.
   for (const std::string& name : FindCollectionChanges(block)) {
     collections_heights_[collections_heights_.size() < kMaxChangedChaincodes ? name : std::string()] = number + 1;
@@ -133,15 +133,15 @@ void Follower::BlockStored(std::uint64_t number, base::ByteView block) {
   HeightChanged();
 }
 
-void Follower::TakeStoredBlock(std::uint64_t number, const Bytes& block) {
+void Committer::TakeStoredBlock(std::uint64_t number, const Bytes& block) {
   if (read_ahead_ == nullptr) return BlockStored(number, block);
   read_ahead_->Offer(number, block);
-  if (!judging_) read_ahead_->LeaveToValidation();
+  if (!validating_) read_ahead_->LeaveToValidation();
   BlockStored(number, block);
-  JudgeNext();
+  ValidateNext();
 }
 
-std::uint64_t Follower::collections_height(const std::string& chaincode) const {
+std::uint64_t Committer::collections_height(const std::string& chaincode) const {
   // Any of the blocks that have waited before a restart may be such a change.
   std::uint64_t needed = is_rebuilding() && heights_.owed() < heights_.former() ? heights_.former() : 0;
   for (const auto& [name, after] : collections_heights_) {
@@ -154,19 +154,19 @@ std::uint64_t Follower::collections_height(const std::string& chaincode) const {
   return needed > (fell_behind_within(ChannelView::kCommitWait) ? heights_.shown() : heights_.validated()) ? needed : 0;
 }
 
-void Follower::HoldAt(std::uint64_t height) {
+void Committer::HoldAt(std::uint64_t height) {
   heights_.HoldAt(height);
-  if (read_ahead_ != nullptr) JudgeNext();
+  if (read_ahead_ != nullptr) ValidateNext();
 }
 
-void Follower::JudgeNext() {
-  if (judging_) return;
+void Committer::ValidateNext() {
+  if (validating_) return;
   std::vector<NextBlock> blocks = read_ahead_->Take(heights_.hold());
   if (blocks.empty()) return;
-  judging_ = true;
+  validating_ = true;
   heights_.BeginValidation(blocks.back().number + 1);
   job_ = environment_.workers.Run(
-      is_near() ? base::WorkKind::kJudge : base::WorkKind::kCatchUp,
+      is_near() ? base::WorkKind::kValidate : base::WorkKind::kCatchUp,
       [builder = builder_, blocks = std::move(blocks), &executor = environment_.executor,
        steps_from = is_awaited_ ? heights_.owed() : UINT64_MAX, keep = KeepUndo(),
        validated = base::Task(lifetime_.Guard([this] { writes_since_ = environment_.executor.Now(); }))]() mutable {
@@ -174,15 +174,15 @@ void Follower::JudgeNext() {
           if (block.prepare) block.prepared = block.prepare();
         }
         keep();
-        return builder->Judge(std::move(blocks), [&] { executor.Post(std::move(validated)); }, steps_from);
+        return builder->Validate(std::move(blocks), [&] { executor.Post(std::move(validated)); }, steps_from);
       },
       [this, since = environment_.executor.Now()](StateBuilder::Outcome outcome) {
-        Judged(std::move(outcome), since);
+        Validated(std::move(outcome), since);
       });
 }
 
-void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
-  judging_ = false;
+void Committer::Validated(StateBuilder::Outcome outcome, base::SteadyTime since) {
+  validating_ = false;
   const std::uint64_t validated = outcome.chain.height - heights_.validated();
   if (validated > 0) {
     failures_ = 0;
@@ -190,7 +190,7 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     chain_ = outcome.chain;
     metrics_.SetHeight(heights_.validated());
     const base::SteadyTime now = environment_.executor.Now();
-    metrics_.Judged(validated, {.judging_and_writing = now - since, .writing = now - writes_since_},
+    metrics_.Validated(validated, {.validating_and_writing = now - since, .writing = now - writes_since_},
                     outcome.transactions);
     LogCommitted(outcome.blocks, writes_since_ - since, now - writes_since_);
     for (const std::string& line : outcome.idemix_problems) environment_.log.Warn("channel {}: {}", channel_, line);
@@ -217,22 +217,22 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     Measure();
     read_ahead_->SetConfiguration(chain_.config);
     IndexNext();
-    JudgeNext();
+    ValidateNext();
   }
   if (validated > 0) observers_.Tell();
 }
 
-void Follower::KeepIndexes(std::vector<IndexedFields> indexes) {
+void Committer::KeepIndexes(std::vector<IndexedFields> indexes) {
   wanted_indexes_ = std::make_shared<const std::vector<IndexedFields>>(std::move(indexes));
   has_index_work_ = true;
   IndexNext();
 }
 
-void Follower::IndexNext() {
-  if (!has_index_work_ || judging_ || read_ahead_ == nullptr) return;
+void Committer::IndexNext() {
+  if (!has_index_work_ || validating_ || read_ahead_ == nullptr) return;
   has_index_work_ = false;
-  judging_ = true;
-  // kJudge has a low priority, so the indexing would yield to the very queries that must scan until it is complete.
+  validating_ = true;
+  // kValidate has a low priority, so the indexing would yield to the very queries that must scan until it is complete.
   job_ = environment_.workers.Run(
       base::WorkKind::kCatchUp,
       [state = state_, builder = builder_, wanted = wanted_indexes_, keep = KeepUndo()] {
@@ -246,8 +246,8 @@ void Follower::IndexNext() {
 }
 
 // If writing a part of an index fails, the state stays open for as long as it can still be read.
-void Follower::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<const OpenState> frozen) {
-  judging_ = false;
+void Committer::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<const OpenState> frozen) {
+  validating_ = false;
   if (progress) {
     if (is_awaited_) (unshown_.empty() ? shown_ : unshown_.back().first).state = std::move(frozen);
     for (const std::string& line : progress->news) environment_.log.Info("channel {}: {}", channel_, line);
@@ -267,14 +267,14 @@ void Follower::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<co
     for (auto& [step, validated] : unshown_) step.state = nullptr;
   }
   WriteLimit();
-  JudgeNext();
+  ValidateNext();
   IndexNext();
   AwaitedChanged();
 }
 
 // Logs the line that Fabric's peers log for each block, because scripts and dashboards look for it. Each block gets an
 // equal share of its group's time. The time for storing it is 0, because the ledger did that earlier.
-void Follower::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration validation,
+void Committer::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration validation,
                             base::Duration writing) const {
   static constexpr const char* kLine =
       "[{}] Committed block [{}] with {} transaction(s) in {}ms (state_validation={}ms "
@@ -295,15 +295,15 @@ void Follower::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blo
   }
 }
 
-void Follower::Failed(const base::Error& error) {
+void Committer::Failed(const base::Error& error) {
   if (error.code == ErrorCode::kInvalid) return Stop(error);
   if (error.code == ErrorCode::kCorrupt) return BuildAnew(error.message);
   Retry(error);
 }
 
-void Follower::Stop(const base::Error& error) {
+void Committer::Stop(const base::Error& error) {
   read_ahead_.reset();
-  state_of_work_ = FollowerState::kStopped;
+  state_of_work_ = CommitterState::kStopped;
   reason_ =
       fmt::format("transactions cannot be validated from block {} on: {}; blocks are stored and passed on as before",
                   heights_.validated(), error.message);
@@ -311,13 +311,13 @@ void Follower::Stop(const base::Error& error) {
   environment_.log.Error("channel {}: {}", channel_, reason_);
 }
 
-// The first failure is not reported, because a previous Follower may simply not have closed the state yet.
-void Follower::Retry(const base::Error& error) {
+// The first failure is not reported, because a previous Committer may simply not have closed the state yet.
+void Committer::Retry(const base::Error& error) {
   Close();
   if (++failures_ == 2)
     environment_.log.Error("channel {}: transactions are not validated: {}", channel_, error.message);
   if (failures_ >= 2) {
-    state_of_work_ = FollowerState::kFailing;
+    state_of_work_ = CommitterState::kFailing;
     reason_ = error.message;
     metrics_.SetTrouble(true);
   }
@@ -325,15 +325,15 @@ void Follower::Retry(const base::Error& error) {
   retry_ = environment_.executor.After(pause, [this] { Open(); });
 }
 
-void Follower::Rebuild(const std::string& reason) {
-  if (state_of_work_ != FollowerState::kNotJudged) BuildAnew(reason);
+void Committer::Rebuild(const std::string& reason) {
+  if (state_of_work_ != CommitterState::kNotValidated) BuildAnew(reason);
 }
 
-void Follower::BuildAnew(const std::string& reason) {
+void Committer::BuildAnew(const std::string& reason) {
   // A read without a snapshot may have seen the blocks that are being written.
   heights_.Rebuild(shown_.state != nullptr ? heights_.shown() : reach());
   Close();
-  state_of_work_ = FollowerState::kBuilding;
+  state_of_work_ = CommitterState::kBuilding;
   reason_ = kRebuildReason + reason;
   environment_.log.Warn("channel {}: {}", channel_, reason_);
   chain_ = {};
@@ -345,7 +345,7 @@ void Follower::BuildAnew(const std::string& reason) {
 }
 
 // A damaged state may have the last copy of what a damaged snapshot or block had, so these are checked first.
-void Follower::RemoveState(const std::string& reason, std::size_t attempt) {
+void Committer::RemoveState(const std::string& reason, std::size_t attempt) {
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [folder = &folder_, blocks = ledger_.reader(), first = ledger_.first_block(), end = ledger_.height(),
@@ -359,14 +359,14 @@ void Follower::RemoveState(const std::string& reason, std::size_t attempt) {
       },
       [this, reason, attempt](const Result<void>& removed) {
         if (removed) {
-          state_of_work_ = FollowerState::kBuilding;
+          state_of_work_ = CommitterState::kBuilding;
           reason_ = kRebuildReason + reason;
           if (attempt > 0) metrics_.SetTrouble(false);
           return Open();
         }
         const std::string text = "the world state is kept closed until it can be rebuilt: " + removed.error().message;
         if (std::exchange(reason_, text) != text) environment_.log.Error("channel {}: {}", channel_, text);
-        state_of_work_ = FollowerState::kFailing;
+        state_of_work_ = CommitterState::kFailing;
         metrics_.SetTrouble(true);
         retry_ = environment_.executor.After(base::DoublingPause(attempt, config_.first_retry, config_.last_retry),
                                              [this, reason, attempt] { RemoveState(reason, attempt + 1); });
@@ -374,14 +374,14 @@ void Follower::RemoveState(const std::string& reason, std::size_t attempt) {
 }
 
 // Stops all work. The database is released on a worker, because closing it may take long.
-void Follower::Close() {
+void Committer::Close() {
   heights_.Close();
   read_ahead_.reset();
   stop_.request_stop();
   stop_ = {};
   job_.Reset();
   retry_.Reset();
-  judging_ = false;
+  validating_ = false;
   unshown_.clear();
   shown_.state = nullptr;
   undo_log_ = nullptr;
@@ -394,47 +394,47 @@ void Follower::Close() {
   state_ = nullptr;
 }
 
-bool Follower::is_near() const { return ledger_.height() - heights_.validated() <= config_.near_blocks; }
+bool Committer::is_near() const { return ledger_.height() - heights_.validated() <= config_.near_blocks; }
 
-bool Follower::fell_behind_within(base::Duration time) const {
+bool Committer::fell_behind_within(base::Duration time) const {
   return heights_.shown() < ledger_.height() &&
          (!waiting_since_ || environment_.executor.Now() - *waiting_since_ < time);
 }
 
 // Switches between kCurrent and kBuilding according to the distance from the ledger's height.
-void Follower::Measure() {
+void Committer::Measure() {
   std::erase_if(collections_heights_, [this](const auto& entry) { return entry.second <= heights_.shown(); });
   if (!waiting_since_) waiting_since_ = environment_.executor.Now();
   if (heights_.shown() >= ledger_.height()) waiting_since_.reset();
-  if (state_of_work_ == FollowerState::kCurrent && !is_near()) {
-    state_of_work_ = FollowerState::kBuilding;
+  if (state_of_work_ == CommitterState::kCurrent && !is_near()) {
+    state_of_work_ = CommitterState::kBuilding;
     behind_since_ = environment_.executor.Now();
     behind_from_ = heights_.validated();
     environment_.log.Info("channel {}: {} blocks are to be validated, from block {} on", channel_,
                           ledger_.height() - heights_.validated(), heights_.validated());
-  } else if ((state_of_work_ != FollowerState::kCurrent || !reason_.empty()) && is_near()) {
-    state_of_work_ = FollowerState::kCurrent;
+  } else if ((state_of_work_ != CommitterState::kCurrent || !reason_.empty()) && is_near()) {
+    state_of_work_ = CommitterState::kCurrent;
     reason_.clear();
     environment_.log.Info("channel {}: the transactions of {} blocks are validated", channel_, heights_.validated());
   }
 }
 
-FollowerStatus Follower::status() const {
-  FollowerStatus status{.state = state_of_work_,
+CommitterStatus Committer::status() const {
+  CommitterStatus status{.state = state_of_work_,
                         .height = heights_.validated(),
                         .time_left = {},
                         .reason = reason_.empty() ? dispute_ : reason_,
                         .disputed = !dispute_.empty(),
                         .codes = codes_};
-  if (status.state == FollowerState::kBuilding && heights_.validated() > behind_from_) {
+  if (status.state == CommitterState::kBuilding && heights_.validated() > behind_from_) {
     const auto per_block = (environment_.executor.Now() - behind_since_) / (heights_.validated() - behind_from_);
     status.time_left = per_block * (ledger_.height() - heights_.validated());
   }
   return status;
 }
 
-Handle Follower::ReadBlock(std::uint64_t number, ledger::Done<Bytes> done) const {
-  return Read([number](const JudgedBlocks& blocks) { return blocks.Read(number); }, std::move(done));
+Handle Committer::ReadBlock(std::uint64_t number, ledger::Done<Bytes> done) const {
+  return Read([number](const ValidatedBlocks& blocks) { return blocks.Read(number); }, std::move(done));
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

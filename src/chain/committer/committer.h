@@ -1,6 +1,5 @@
-// Follower is the committer of one channel in Fabric's sense: it validates the transactions of each block and applies
-// the valid ones to the world state. It has nothing to do with Raft's or gossip's followers; it is so named because it
-// follows behind the ledger, which stores blocks before they are validated. In names, "judge" means validate.
+// Committer validates the transactions of each block of one channel, and applies the valid ones to the world state. It
+// runs behind the ledger, which stores blocks before they are validated.
 #pragma once
 
 #include <algorithm>
@@ -28,17 +27,17 @@
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 struct IndexProgress;
 class UndoLog;
 
-enum class FollowerState : std::uint8_t {
+enum class CommitterState : std::uint8_t {
   kBuilding,   // Validation is far behind the ledger, and is catching up.
   kCurrent,    // Validation is up to date.
   kFailing,    // The disk has failed, and the operation is being retried.
   kStopped,    // The next block cannot be validated, so validation has stopped.
-  kNotJudged,  // Nothing is validated: the ledger starts neither with the genesis block nor from a snapshot.
+  kNotValidated,  // Nothing is validated: the ledger starts neither with the genesis block nor from a snapshot.
 };
 
 // The number of transactions in the blocks from `first_block` on, by Fabric's name of their validation code.
@@ -47,19 +46,19 @@ struct CodeCounts {
   std::map<std::string, std::uint64_t> transactions;
 };
 
-struct FollowerStatus {
-  FollowerState state = FollowerState::kBuilding;
+struct CommitterStatus {
+  CommitterState state = CommitterState::kBuilding;
   std::uint64_t height = 0;                 // Blocks below it are validated.
   std::optional<base::Duration> time_left;  // in kBuilding, an estimate from the speed so far
   // Tells the operator why validation is failing, stopped or impossible, why the state is being rebuilt, or what is in
   // dispute.
   std::string reason;
-  // Other peers have computed a different state (see Follower::SetDispute). `reason` is then set.
+  // Other peers have computed a different state (see Committer::SetDispute). `reason` is then set.
   bool disputed = false;
   CodeCounts codes;  // since validation started, or since the last rebuild began
 
   // Returns whether validation has failed or its results are in dispute.
-  bool is_trouble() const { return state == FollowerState::kFailing || state == FollowerState::kStopped || disputed; }
+  bool is_trouble() const { return state == CommitterState::kFailing || state == CommitterState::kStopped || disputed; }
 };
 
 // It starts when it is constructed, and continues after the last block whose results are durable. Starting up, catching
@@ -71,21 +70,21 @@ struct FollowerStatus {
 //
 // Use it on one executor; validation and disk access run on workers. The ledger and the folder must outlive it and its
 // jobs.
-class Follower {
+class Committer {
  public:
   // `relative` is an optional configuration whose parsed MSPs are reused where the last validated configuration has the
   // same ones (see msp::ChannelConfig::Relatives).
-  Follower(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder, std::string channel,
-           FollowerConfig config, msp::ChannelConfigPtr relative = nullptr);
-  ~Follower();
-  Follower(const Follower&) = delete;
-  Follower& operator=(const Follower&) = delete;
+  Committer(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder, std::string channel,
+           CommitterConfig config, msp::ChannelConfigPtr relative = nullptr);
+  ~Committer();
+  Committer(const Committer&) = delete;
+  Committer& operator=(const Committer&) = delete;
 
   // Reports that the ledger has grown.
   void HeightChanged();
   // Reports the same, and lets collections_height take the stored block into account.
   void BlockStored(std::uint64_t number, base::ByteView block);
-  // Does the same, and validates these bytes instead of reading them back, unless the follower is behind.
+  // Does the same, and validates these bytes instead of reading them back, unless the committer is behind.
   void TakeStoredBlock(std::uint64_t number, const base::Bytes& block);
 
   // Returns the number of blocks that are validated, with durable results. It is 0 until the state is open, and
@@ -104,16 +103,16 @@ class Follower {
   const msp::ChannelConfigPtr& stored_config() const { return stored_config_; }
   void SetStoredConfig(msp::ChannelConfigPtr config) { stored_config_ = std::move(config); }
   // Calls `grown` in a later event whenever height() or shown() has increased: by one or several blocks, or by all of
-  // them when the state is opened. The callback may destroy the follower.
+  // them when the state is opened. The callback may destroy the committer.
   base::Handle OnGrowth(std::function<void()> grown) { return observers_.Add(std::move(grown)); }
-  FollowerStatus status() const;
-  FollowerState work_state() const { return state_of_work_; }
+  CommitterStatus status() const;
+  CommitterState work_state() const { return state_of_work_; }
   // Returns the greatest height that applications may have seen. Any block that was stored before the start counts,
   // because an earlier process or a Fabric peer may have validated it, unless it is recorded as waiting.
   std::uint64_t shown_height() const { return std::max(heights_.shown(), heights_.owed()); }
   // Returns whether validation is on its way to the height that it may have had before a restart or rebuild.
   bool is_rebuilding() const {
-    return heights_.validated() < heights_.former() && state_of_work_ != FollowerState::kStopped;
+    return heights_.validated() < heights_.former() && state_of_work_ != CommitterState::kStopped;
   }
 
   // Returns whether the ledger comes from a backup and has not caught up, so that applications may have seen blocks
@@ -123,19 +122,19 @@ class Follower {
   void EndRestore();
 
   // Lets applications see validated blocks only once `is_awaited` is false for them, or at `wait_end`. Validation
-  // goes on meanwhile. Call it in the event that constructs the follower; `end` is excluded.
+  // goes on meanwhile. Call it in the event that constructs the committer; `end` is excluded.
   using IsAwaited = std::function<bool(std::uint64_t first, std::uint64_t end)>;
   using WaitEnd = std::function<base::SteadyTime(std::uint64_t end, base::SteadyTime validated)>;
   void ShowAfter(IsAwaited is_awaited, WaitEnd wait_end);
   // Reports that fewer blocks may be awaited. The observers of growth may run within this call.
   void AwaitedChanged();
   // These return what applications see. Without ShowAfter, that is all that is validated.
-  const JudgedChain& shown() const { return shown_; }
-  JudgedBlocks shown_blocks() const {
+  const ValidatedChain& shown() const { return shown_; }
+  ValidatedBlocks shown_blocks() const {
     return {ledger_.reader(), shown_.state ? shown_.state : state_, heights_.shown(), ledger_.first_block()};
   }
 
-  // Reads a validated block with this peer's validation codes and commit hash; JudgedState lists the errors.
+  // Reads a validated block with this peer's validation codes and commit hash; StateView lists the errors.
   // `done` runs in a later event, unless the handle is destroyed. Callers must limit their concurrent reads.
   base::Handle ReadBlock(std::uint64_t number, ledger::Done<base::Bytes> done) const;
   // Runs `read` on a worker with the blocks that are validated now, and passes its result to `done`.
@@ -146,7 +145,7 @@ class Follower {
         std::move(done));
   }
   // Returns a view of the blocks that are validated now, for use in worker jobs.
-  JudgedBlocks blocks() const { return {ledger_.reader(), state_, heights_.validated(), ledger_.first_block()}; }
+  ValidatedBlocks blocks() const { return {ledger_.reader(), state_, heights_.validated(), ledger_.first_block()}; }
   // Returns the height of the ledger, or that of the ordering service if it is known and greater.
   std::uint64_t known_height() const { return std::max(ledger_.height(), ordered_height()); }
   // Returns the height of an ordering service in the same process, or 0.
@@ -193,11 +192,11 @@ class Follower {
   bool Show();
   void WriteLimit();
   std::function<void()> KeepUndo() const;
-  void JudgeNext();
-  void Judged(StateBuilder::Outcome outcome, base::SteadyTime since);
+  void ValidateNext();
+  void Validated(StateBuilder::Outcome outcome, base::SteadyTime since);
   void IndexNext();
   void Indexed(const base::Result<IndexProgress>& progress, std::shared_ptr<const OpenState> frozen);
-  void LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration judging,
+  void LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration validating,
                     base::Duration writing) const;
   void Close();
   void Failed(const base::Error& error);
@@ -212,22 +211,22 @@ class Follower {
   const ledger::Ledger& ledger_;
   StateFolder& folder_;
   std::string channel_;
-  FollowerConfig config_;
-  FollowerMetrics metrics_;
+  CommitterConfig config_;
+  CommitterMetrics metrics_;
 
-  FollowerState state_of_work_ = FollowerState::kBuilding;
+  CommitterState state_of_work_ = CommitterState::kBuilding;
   std::string reason_;
   std::string dispute_;
   std::uint64_t first_disputed_ = std::numeric_limits<std::uint64_t>::max();
   CodeCounts codes_;
-  FollowerHeights heights_{ledger_.height()};
-  JudgedChain chain_;                       // This has the configuration at the validated height.
+  CommitterHeights heights_{ledger_.height()};
+  ValidatedChain chain_;                       // This has the configuration at the validated height.
   std::shared_ptr<const OpenState> state_;  // null unless open
   std::shared_ptr<StateBuilder> builder_;   // used only by job_; null unless open
   std::unique_ptr<ReadAhead> read_ahead_;
   base::Handle job_;               // opens, validates, indexes or removes
   std::stop_source stop_;          // cancels opening
-  bool judging_ = false;           // job_ is writing to the state, for blocks, indexes or the limit
+  bool validating_ = false;           // job_ is writing to the state, for blocks, indexes or the limit
   base::SteadyTime writes_since_;  // when the last job finished validating and began to write
   std::size_t failures_ = 0;       // consecutive failures
   base::Handle retry_;
@@ -257,4 +256,4 @@ class Follower {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,9 +1,9 @@
-// The heights of a Follower, and every change of them. Internal to the library.
+// The heights of a Committer, and every change of them. Internal to the library.
 #pragma once
 
 #include <cstdint>
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Each change checks this order:
 //
@@ -12,12 +12,12 @@ namespace grapevine::follower {
 //   owed <= max(former, validated)   Only blocks that were validated at some time are owed to applications.
 //
 // It is a plain value for one executor.
-class FollowerHeights {
+class CommitterHeights {
  public:
   static constexpr std::uint64_t kUnlimited = UINT64_MAX;
 
   // An earlier process or a Fabric peer may have validated and shown all `stored` blocks.
-  explicit FollowerHeights(std::uint64_t stored) : former_(stored), owed_(stored) {}
+  explicit CommitterHeights(std::uint64_t stored) : former_(stored), owed_(stored) {}
 
   // Applications read the state of this height.
   std::uint64_t shown() const { return shown_; }
@@ -68,4 +68,4 @@ class FollowerHeights {
   std::uint64_t wanted_limit_ = kUnlimited;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
-FollowerMetrics::FollowerMetrics(base::Metrics& metrics, std::string channel)
+CommitterMetrics::CommitterMetrics(base::Metrics& metrics, std::string channel)
     : metrics_(metrics),
       channel_(std::move(channel)),
       height_(metrics.GetGauge("grapevine_judged_height", "Blocks whose transactions are validated and durable.",
@@ -24,23 +24,23 @@ FollowerMetrics::FollowerMetrics(base::Metrics& metrics, std::string channel)
       validation_duration_(metrics.GetTimeHistogram("gossip_privdata_validation_duration",
                                                     "Seconds to validate a block", {{"channel", channel_}})) {}
 
-FollowerMetrics::~FollowerMetrics() {
+CommitterMetrics::~CommitterMetrics() {
   height_.Set(0);
   shown_height_.Set(0);
   trouble_.Set(0);
 }
 
-void FollowerMetrics::Judged(std::size_t blocks, const Durations& durations,
+void CommitterMetrics::Validated(std::size_t blocks, const Durations& durations,
                              const std::map<TransactionKind, std::uint64_t>& transactions) {
   for (std::size_t i = 0; i < blocks; ++i) {
-    duration_.Observe(durations.judging_and_writing / blocks);
+    duration_.Observe(durations.validating_and_writing / blocks);
     writing_duration_.Observe(durations.writing / blocks);
-    validation_duration_.Observe(durations.judging_and_writing / blocks);
+    validation_duration_.Observe(durations.validating_and_writing / blocks);
   }
   for (const auto& [kind, count] : transactions) CounterOf(kind).Add(count);
 }
 
-base::Counter& FollowerMetrics::CounterOf(TransactionKind kind) {
+base::Counter& CommitterMetrics::CounterOf(TransactionKind kind) {
   if (!kinds_.contains(kind) && kinds_.size() >= kMaxKinds) kind.chaincode = "unknown";
   base::Counter*& counter = kinds_[kind];
   if (counter == nullptr) {
@@ -53,4 +53,4 @@ base::Counter& FollowerMetrics::CounterOf(TransactionKind kind) {
   return *counter;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,4 +1,4 @@
-// What a follower shows of itself.
+// What a committer shows of itself.
 #pragma once
 
 #include <cstddef>
@@ -9,29 +9,29 @@
 #include "base/environment.h"
 #include "committer/state_builder.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
-class FollowerMetrics {
+class CommitterMetrics {
  public:
-  FollowerMetrics(base::Metrics& metrics, std::string channel);
-  ~FollowerMetrics();
-  FollowerMetrics(const FollowerMetrics&) = delete;
-  FollowerMetrics& operator=(const FollowerMetrics&) = delete;
+  CommitterMetrics(base::Metrics& metrics, std::string channel);
+  ~CommitterMetrics();
+  CommitterMetrics(const CommitterMetrics&) = delete;
+  CommitterMetrics& operator=(const CommitterMetrics&) = delete;
 
   void SetHeight(std::uint64_t height) { height_.Set(static_cast<std::int64_t>(height)); }
   void SetShownHeight(std::uint64_t height) { shown_height_.Set(static_cast<std::int64_t>(height)); }
   void SetTrouble(bool trouble) { trouble_.Set(trouble ? 1 : 0); }
   struct Durations {
-    base::Duration judging_and_writing;
+    base::Duration validating_and_writing;
     base::Duration writing;
   };
-  // `blocks` were judged together and took so long.
-  void Judged(std::size_t blocks, const Durations& durations,
+  // `blocks` were validated together and took so long.
+  void Validated(std::size_t blocks, const Durations& durations,
               const std::map<TransactionKind, std::uint64_t>& transactions);
   // This overload counts no time for writing.
-  void Judged(std::size_t blocks, base::Duration duration,
+  void Validated(std::size_t blocks, base::Duration duration,
               const std::map<TransactionKind, std::uint64_t>& transactions) {
-    Judged(blocks, Durations{.judging_and_writing = duration, .writing = {}}, transactions);
+    Validated(blocks, Durations{.validating_and_writing = duration, .writing = {}}, transactions);
   }
 
  private:
@@ -51,4 +51,4 @@ class FollowerMetrics {
   std::map<TransactionKind, base::Counter*> kinds_;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,32 +1,32 @@
-// The part of Follower that decides which validated blocks applications see.
+// The part of Committer that decides which validated blocks applications see.
 #include <chrono>
 #include <utility>
 
 #include "committer/committer.h"
 #include "committer/shown_limit.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // A wait is recorded on the disk after this time. That takes several syncs, which shorter waits do not pay for.
 constexpr base::Duration kLongShowWait = std::chrono::milliseconds(500);
 constexpr base::Duration kLimitRetryPause = std::chrono::seconds(1);
 
-void Follower::ShowAfter(IsAwaited is_awaited, WaitEnd wait_end) {
+void Committer::ShowAfter(IsAwaited is_awaited, WaitEnd wait_end) {
   is_awaited_ = std::move(is_awaited);
   wait_end_ = std::move(wait_end);
 }
 
-void Follower::AwaitedChanged() {
+void Committer::AwaitedChanged() {
   if (Show()) observers_.Tell();
 }
 
-void Follower::EndRestore() {
+void Committer::EndRestore() {
   has_caught_up_ = true;
   environment_.executor.Post(lifetime_.Guard([this] { observers_.Tell(); }));
 }
 
 // Returns whether applications see more blocks than before.
-bool Follower::Show() {
+bool Committer::Show() {
   const std::uint64_t before = heights_.shown();
   const base::SteadyTime now = environment_.executor.Now();
   const FrozenChain* whole = &shown_;
@@ -55,10 +55,10 @@ bool Follower::Show() {
   return heights_.shown() > before;
 }
 
-void Follower::WriteLimit() {
+void Committer::WriteLimit() {
   const bool is_written = heights_.wanted_limit() == heights_.limit() && next_limit_ == base::SteadyTime();
-  if (is_written || judging_ || builder_ == nullptr || environment_.executor.Now() < next_limit_) return;
-  judging_ = true;
+  if (is_written || validating_ || builder_ == nullptr || environment_.executor.Now() < next_limit_) return;
+  validating_ = true;
   heights_.BeginLimitWrite();
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
@@ -69,7 +69,7 @@ void Follower::WriteLimit() {
       },
       [this, limit = heights_.wanted_limit()](const auto& outcome) {
         const auto& [saved, written] = outcome;
-        judging_ = false;
+        validating_ = false;
         if (!saved) return Failed(saved.error());
         if (written) {
           heights_.EndLimitWrite(limit);
@@ -81,15 +81,15 @@ void Follower::WriteLimit() {
           limit_retry_ = environment_.executor.After(kLimitRetryPause, [this] { AwaitedChanged(); });
         }
         IndexNext();
-        if (read_ahead_ != nullptr) JudgeNext();
+        if (read_ahead_ != nullptr) ValidateNext();
         AwaitedChanged();
       });
 }
 
 // Returns what each job that writes to the state calls first.
-std::function<void()> Follower::KeepUndo() const {
+std::function<void()> Committer::KeepUndo() const {
   return [log = undo_log_, from = is_awaited_ ? std::min(shown_height(), heights_.limit()) : UINT64_MAX,
           saves = heights_.limit() != kNoShownLimit] { log->Keep(from, saves); };
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -8,7 +8,7 @@
 #include "query/sort_key.h"
 #include "state/state_keys.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
 void AppendCatalogText(std::string& out, base::ByteView text) {
@@ -89,4 +89,4 @@ std::string EntryPrefix(const StoredIndex& index) {
   return prefix;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -16,7 +16,7 @@
 #include "committer/validated_blocks.h"
 #include "query/collator.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 struct StoredIndex {
   enum class Phase : std::uint8_t {
@@ -49,4 +49,4 @@ void PutIndexCatalog(const IndexCatalog& catalog, const query::Collator& collato
 // Returns the bytes with which all entries of an index begin.
 std::string EntryPrefix(const StoredIndex& index);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -4,14 +4,14 @@
 #include "ledger/varint.h"
 #include "query/sort_key.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::Result;
 
 namespace {
 
-Result<std::vector<StoredIndex>> ReadCompleteIndexes(const JudgedState& state, const std::string& chaincode) {
+Result<std::vector<StoredIndex>> ReadCompleteIndexes(const StateView& state, const std::string& chaincode) {
   if (state.frozen_state() == nullptr) return {};
   GRAPEVINE_ASSIGN(auto&& catalog, ReadIndexCatalog(*state.frozen_state(), query::Collator()));
   if (catalog.is_outdated) return {};
@@ -23,7 +23,7 @@ Result<std::vector<StoredIndex>> ReadCompleteIndexes(const JudgedState& state, c
 
 }  // namespace
 
-Result<std::optional<IndexCursor>> IndexCursor::Open(const JudgedState& state, const std::string& chaincode,
+Result<std::optional<IndexCursor>> IndexCursor::Open(const StateView& state, const std::string& chaincode,
                                                      const query::IndexRange& range) {
   GRAPEVINE_ASSIGN(const auto& indexes, ReadCompleteIndexes(state, chaincode));
   for (const StoredIndex& index : indexes) {
@@ -33,7 +33,7 @@ Result<std::optional<IndexCursor>> IndexCursor::Open(const JudgedState& state, c
   return std::nullopt;
 }
 
-Result<std::vector<std::vector<std::string>>> IndexCursor::ListIndexes(const JudgedState& state,
+Result<std::vector<std::vector<std::string>>> IndexCursor::ListIndexes(const StateView& state,
                                                                        const std::string& chaincode) {
   GRAPEVINE_ASSIGN(const auto& indexes, ReadCompleteIndexes(state, chaincode));
   std::vector<std::vector<std::string>> columns;
@@ -87,4 +87,4 @@ Result<void> IndexCursor::ReadEntries() {
   return read;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -13,7 +13,7 @@
 #include "committer/state_view.h"
 #include "query/find.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // One thread at a time; calls block on the disk. The state must outlive the cursor.
 class IndexCursor {
@@ -25,10 +25,10 @@ class IndexCursor {
   };
 
   // Returns nothing if the state is not frozen, or has no complete and current index on the columns of the range.
-  static base::Result<std::optional<IndexCursor>> Open(const JudgedState& state, const std::string& chaincode,
+  static base::Result<std::optional<IndexCursor>> Open(const StateView& state, const std::string& chaincode,
                                                        const query::IndexRange& range);
   // Returns the columns of the indexes that Open finds.
-  static base::Result<std::vector<std::vector<std::string>>> ListIndexes(const JudgedState& state,
+  static base::Result<std::vector<std::vector<std::string>>> ListIndexes(const StateView& state,
                                                                          const std::string& chaincode);
 
   // Returns nothing after the last entry.
@@ -56,4 +56,4 @@ class IndexCursor {
   std::deque<Entry> entries_;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

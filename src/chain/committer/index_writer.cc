@@ -13,7 +13,7 @@
 #include "query/effort.h"
 #include "query/sort_key.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::Result;
@@ -213,4 +213,4 @@ Result<IndexProgress> UpdateIndexes(const OpenState& state, std::span<const Inde
   return progress;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

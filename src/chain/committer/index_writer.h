@@ -16,7 +16,7 @@
 #include "committer/validated_blocks.h"
 #include "state/update_batch.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Returns what the next blocks change in the indexes. It must be written in one batch with these blocks.
 base::Result<base::IndexBatch> IndexChangesOf(const OpenState& state, std::span<const state::BlockChanges> blocks);
@@ -28,8 +28,8 @@ struct IndexProgress {
   bool has_more = false;
   std::vector<std::string> news = {};  // These sentences are for the log.
 };
-// Does the next part of the work that Follower::KeepIndexes describes.
+// Does the next part of the work that Committer::KeepIndexes describes.
 base::Result<IndexProgress> UpdateIndexes(const OpenState& state, std::span<const IndexedFields> wanted,
                                           std::size_t part_bytes = kBytesOfIndexPart);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -7,7 +7,7 @@
 
 #include "ledger/block.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ErrorCode;
 using base::Fail;
@@ -15,7 +15,7 @@ using base::Result;
 using validation::KeyChange;
 using validation::KeyHistory;
 
-Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode, base::ByteView key,
+Result<std::vector<KeyChange>> StateView::ReadChanges(base::ByteView chaincode, base::ByteView key,
                                                         std::span<const state::Version> versions) const {
   std::vector<KeyChange> changes;
   base::Bytes block;
@@ -34,7 +34,7 @@ Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode
 }
 
 // It reads single transactions. Where that fails, the whole blocks give the answer or the more precise error.
-Result<std::vector<KeyChange>> JudgedBlocks::ReadChanges(base::ByteView chaincode, base::ByteView key,
+Result<std::vector<KeyChange>> ValidatedBlocks::ReadChanges(base::ByteView chaincode, base::ByteView key,
                                                          std::span<const state::Version> versions) const {
   std::vector<KeyChange> changes;
   for (const state::Version& version : versions) {
@@ -43,12 +43,12 @@ Result<std::vector<KeyChange>> JudgedBlocks::ReadChanges(base::ByteView chaincod
     if (!transaction) break;
     changes.push_back(validation::FindKeyChange(*transaction, chaincode, key, version));
   }
-  if (changes.size() < versions.size()) return JudgedState::ReadChanges(chaincode, key, versions);
+  if (changes.size() < versions.size()) return StateView::ReadChanges(chaincode, key, versions);
   return changes;
 }
 
 // It reads one block at a time, so that no block is read beyond the limit.
-Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode, base::ByteView key,
+Result<std::vector<KeyChange>> StateView::ReadChanges(base::ByteView chaincode, base::ByteView key,
                                                         std::span<const state::Version> versions,
                                                         std::size_t max_bytes) const {
   std::vector<KeyChange> changes;
@@ -67,11 +67,11 @@ Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode
   return changes;
 }
 
-Result<KeyHistory> JudgedState::ReadHistory(base::ByteView chaincode, base::ByteView key) const {
+Result<KeyHistory> StateView::ReadHistory(base::ByteView chaincode, base::ByteView key) const {
   return ReadKeyHistory(*this, chaincode, key);
 }
 
-Result<KeyHistory> ReadKeyHistory(const JudgedState& state, base::ByteView chaincode, base::ByteView key,
+Result<KeyHistory> ReadKeyHistory(const StateView& state, base::ByteView chaincode, base::ByteView key,
                                   const KeyHistoryLimits& limits) {
   // One more than the limit shows whether the history goes on.
   GRAPEVINE_ASSIGN(const auto& versions,
@@ -82,4 +82,4 @@ Result<KeyHistory> ReadKeyHistory(const JudgedState& state, base::ByteView chain
   return KeyHistory{.changes = std::move(changes), .is_complete = is_complete};
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

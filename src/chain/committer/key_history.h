@@ -8,7 +8,7 @@
 #include "committer/validated_blocks.h"
 #include "validation/key_change.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // The limits of one answer. Older changes are left out.
 struct KeyHistoryLimits {
@@ -17,7 +17,7 @@ struct KeyHistoryLimits {
 };
 
 // Blocks on the disk. kUnavailable while the state is not open.
-base::Result<validation::KeyHistory> ReadKeyHistory(const JudgedState& state, base::ByteView chaincode,
+base::Result<validation::KeyHistory> ReadKeyHistory(const StateView& state, base::ByteView chaincode,
                                                     base::ByteView key, const KeyHistoryLimits& limits = {});
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -5,7 +5,7 @@
 
 #include "ledger/block_store.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // This note has "1" from a join, or kRestoredLedger from a restore, until the channel first serves, and then "0". A
 // ledger with blocks but without the note comes from Fabric or an earlier release, and has served there.
@@ -25,4 +25,4 @@ inline base::Result<void> ClearNewLedgerNote(const ledger::BlockReader& blocks) 
   return blocks.WriteNote(kNewLedgerNote, "0");
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,4 +1,4 @@
-// Reads the values of a collection that JudgedState::ScanPrivate gives, in the order of an index.
+// Reads the values of a collection that StateView::ScanPrivate gives, in the order of an index.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "query/effort.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // One thread at a time; calls block on the disk.
 class PrivateCursor {
@@ -35,4 +35,4 @@ class PrivateCursor {
   virtual base::Result<std::vector<std::vector<std::string>>> ListIndexes() const = 0;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -7,12 +7,12 @@
 #include "base/inspection.h"
 #include "ledger/block.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::Result;
 using validation::PreparedBlock;
 
-ReadAhead::ReadAhead(base::Environment environment, ledger::BlockReader blocks, const FollowerConfig& config,
+ReadAhead::ReadAhead(base::Environment environment, ledger::BlockReader blocks, const CommitterConfig& config,
                      std::uint64_t next, msp::ChannelConfigPtr configuration, Observers observers,
                      std::uint64_t trusted_height)
     : environment_(std::move(environment)),
@@ -133,7 +133,7 @@ void ReadAhead::WasRead(Result<std::vector<Item>> items) {
 }
 
 base::WorkKind ReadAhead::kind() const {
-  return end_ - first_ > config_.near_blocks ? base::WorkKind::kCatchUp : base::WorkKind::kJudge;
+  return end_ - first_ > config_.near_blocks ? base::WorkKind::kCatchUp : base::WorkKind::kValidate;
 }
 
 // The first part is all of most blocks.
@@ -141,7 +141,7 @@ PrepareBlock ReadAhead::PreparationOf(std::uint64_t number, const msp::Block& bl
   return [block, configuration = configuration_, checkers = checkers_, part = config_.max_job_transactions,
           is_trusted = number < trusted_height_] {
     auto prepared = is_trusted ? PreparedBlock::ParseValidated(block) : PreparedBlock::Parse(block, configuration);
-    if (!prepared) return std::shared_ptr<PreparedBlock>();  // the judge reports the reason
+    if (!prepared) return std::shared_ptr<PreparedBlock>();  // the validator reports the reason
     if (!is_trusted) checkers->Check(*prepared, 0, std::min(part, prepared->signers.size()));
     return std::make_shared<PreparedBlock>(std::move(*prepared));
   };
@@ -179,4 +179,4 @@ void ReadAhead::Checked(std::uint64_t job, std::uint64_t number, std::size_t tra
   if (items_.front().ready) observers_.ready();
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,4 +1,4 @@
-// The blocks that are judged next: read, taken apart and with their signatures checked before it is their turn.
+// The blocks that are validated next: read, taken apart and with their signatures checked before it is their turn.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 #include "validation/prepared_block.h"
 #include "validation/signature_checkers.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Parses a block and checks its first signatures, on a worker. The result is null if the block does not parse.
 using PrepareBlock = std::function<std::shared_ptr<validation::PreparedBlock>()>;
@@ -31,7 +31,7 @@ struct NextBlock {
 };
 
 // Several blocks at a time, and several parts of a large one, on the workers. What is behind a configuration block
-// waits until that is judged. One executor; destroying it forgets everything.
+// waits until that is validated. One executor; destroying it forgets everything.
 class ReadAhead {
  public:
   // These callbacks run as events of their own. `failed`: a block cannot be read, and nothing more comes.
@@ -42,7 +42,7 @@ class ReadAhead {
 
   // Reads from block `next` on. `configuration` is the one in force at that block; null before block 0. The
   // signatures of blocks below `trusted_height` are not checked.
-  ReadAhead(base::Environment environment, ledger::BlockReader blocks, const FollowerConfig& config, std::uint64_t next,
+  ReadAhead(base::Environment environment, ledger::BlockReader blocks, const CommitterConfig& config, std::uint64_t next,
             msp::ChannelConfigPtr configuration, Observers observers, std::uint64_t trusted_height = 0);
 
   // The ledger has the blocks below `end`.
@@ -53,7 +53,7 @@ class ReadAhead {
   // Saves a job if the only block was just offered and has one part: Take gives it at once, with NextBlock::prepare.
   // Call it between Offer and SetEnd, if no block is being validated.
   void LeaveToValidation();
-  // The next blocks below `end` that are ready, as many as are judged together. Behind a configuration block nothing is
+  // The next blocks below `end` that are ready, as many as are validated together. Behind a configuration block nothing is
   // given before SetConfiguration.
   std::vector<NextBlock> Take(std::uint64_t end = UINT64_MAX);
   // Sets the configuration that is in force for the following blocks.
@@ -85,7 +85,7 @@ class ReadAhead {
 
   base::Environment environment_;
   ledger::BlockReader blocks_;
-  FollowerConfig config_;
+  CommitterConfig config_;
   Observers observers_;
   msp::ChannelConfigPtr configuration_;  // null: not known yet
   std::uint64_t first_;                  // number of items_.front()
@@ -102,4 +102,4 @@ class ReadAhead {
   std::shared_ptr<validation::SignatureCheckers> checkers_ = std::make_shared<validation::SignatureCheckers>();
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

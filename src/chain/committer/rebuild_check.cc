@@ -7,7 +7,7 @@
 #include "ledger/sealed_files.h"
 #include "ledger/store_sharing.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ErrorCode;
 using base::Fail;
@@ -100,4 +100,4 @@ Result<void> CheckIndexRebuild(base::FileSystem& files, const std::string& folde
   return {};
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -17,7 +17,7 @@
 #include "committer/snapshot_source.h"
 #include "ledger/block_store.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Compares the files of a snapshot with their hashes, piece by piece. One thread at a time.
 class SnapshotCheck {
@@ -51,4 +51,4 @@ base::Result<void> CheckRebuild(const std::optional<SnapshotSource>& snapshot, c
 base::Result<void> CheckIndexRebuild(base::FileSystem& files, const std::string& folder,
                                      const ledger::BlockIndex& index);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,7 +1,7 @@
 // Records in the ledger's folder that applications have seen no block from some height on, because that block waits for
 // private data. After a restart or a rebuild, the peer shows the state of that height again.
 //
-// All functions block on the disk. Call them from the follower's jobs.
+// All functions block on the disk. Call them from the committer's jobs.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +16,10 @@
 #include "committer/undo_log.h"
 #include "ledger/block_store.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 inline constexpr const char* kShownLimitNote = "grapevine_shown_limit";
-inline constexpr std::uint64_t kNoShownLimit = FollowerHeights::kUnlimited;
+inline constexpr std::uint64_t kNoShownLimit = CommitterHeights::kUnlimited;
 
 inline base::Result<void> WriteShownLimit(const ledger::BlockReader& blocks, std::uint64_t limit) {
   return blocks.WriteNote(kShownLimitNote, limit == kNoShownLimit ? std::string() : std::to_string(limit));
@@ -32,7 +32,7 @@ class RestoringFolder final : public StateFolder {
 
   base::Result<std::unique_ptr<base::KeyValueIndex>> Open() override {
     GRAPEVINE_ASSIGN(auto&& index, folder_.Open());
-    // The note is read only now, because an earlier follower's job can write it for as long as it has the state open.
+    // The note is read only now, because an earlier committer's job can write it for as long as it has the state open.
     const auto note = blocks_.ReadNote(kShownLimitNote);
     if (!note) return base::Fail(base::ErrorCode::kIo, "{}", note.error().message);
     limit_ = base::ParseNumber<std::uint64_t>(*note).value_or(kNoShownLimit);
@@ -55,4 +55,4 @@ class RestoringFolder final : public StateFolder {
   UndoLog* log_ = nullptr;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

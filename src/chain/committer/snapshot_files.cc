@@ -4,7 +4,7 @@
 
 #include "ledger/varint.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::Result;
@@ -67,4 +67,4 @@ Result<void> SnapshotPairWriter::Finish(ByteView metadata, std::map<std::string,
   return {};
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -13,7 +13,7 @@
 #include "base/result.h"
 #include "crypto/hash.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Names of the pairs.
 inline constexpr const char* kTransactionIdsPair = "txids";
@@ -60,4 +60,4 @@ class SnapshotPairWriter {
   std::uint64_t items_ = 0;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

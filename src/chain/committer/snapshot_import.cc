@@ -9,7 +9,7 @@
 #include "state/state_keys.h"
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -142,4 +142,4 @@ Result<void> ImportSnapshot(const SnapshotSource& snapshot, const SnapshotInfo& 
   return SnapshotImport(snapshot, info, store, stop).Run();
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -8,7 +8,7 @@
 #include "committer/snapshot_source.h"
 #include "state/state_store.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // `store` is open and new; its savepoint is the snapshot's last block then. Takes long; any thread. After an error the
 // store is to be removed. kCorrupt and kInvalid: the files are damaged, and trying again does not help; kCancelled if
@@ -16,4 +16,4 @@ namespace grapevine::follower {
 base::Result<void> ImportSnapshot(const SnapshotSource& snapshot, const SnapshotInfo& info, state::StateStore& store,
                                   const std::stop_token& stop);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "crypto/hash.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using nlohmann::ordered_json;
 
@@ -62,4 +62,4 @@ std::optional<SnapshotInfo> ParseSnapshotInfo(base::ByteView signable, base::Byt
   return info;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "state/block_step.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 struct SnapshotInfo {
   std::string channel;
@@ -39,4 +39,4 @@ std::string AdditionalText(const SnapshotInfo& info);
 // write.
 std::optional<SnapshotInfo> ParseSnapshotInfo(base::ByteView signable, base::ByteView additional);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

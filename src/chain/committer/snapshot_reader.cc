@@ -11,7 +11,7 @@
 #include "ledger/varint.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -219,4 +219,4 @@ Result<msp::ChannelConfigPtr> ReadSnapshotConfig(const SnapshotSource& snapshot,
   return config;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

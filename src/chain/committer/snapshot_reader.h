@@ -21,7 +21,7 @@
 #include "msp/channel_config.h"
 #include "state/state_reader.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // What the snapshot says about itself, and whether it names the files that there must be.
 base::Result<SnapshotInfo> ReadSnapshotInfo(const SnapshotSource& snapshot);
@@ -84,4 +84,4 @@ class SnapshotStateReader {
 // The configuration in force after its last block.
 base::Result<msp::ChannelConfigPtr> ReadSnapshotConfig(const SnapshotSource& snapshot, const std::string& channel);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -5,7 +5,7 @@
 
 #include "base/files.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // The folder of a snapshot, whose files do not change. `files` is borrowed.
 struct SnapshotSource {
@@ -13,4 +13,4 @@ struct SnapshotSource {
   std::string folder;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

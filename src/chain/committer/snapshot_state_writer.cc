@@ -5,7 +5,7 @@
 #include "ledger/varint.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::Result;
@@ -46,4 +46,4 @@ Result<void> StatePairWriter::WriteHeld() {
   return {};
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -10,7 +10,7 @@
 #include "committer/snapshot_files.h"
 #include "state/state_reader.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Takes the values namespace by namespace. One thread; all calls block on the disk.
 class StatePairWriter {
@@ -32,4 +32,4 @@ class StatePairWriter {
   std::vector<std::pair<std::string, std::uint64_t>> rows_;  // each namespace, and the number of its keys
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -15,7 +15,7 @@
 #include "query/value.h"
 #include "state/state_keys.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -101,7 +101,7 @@ class SnapshotWriter {
     return savepoint;
   }
 
-  Result<void> WriteIds(const JudgedBlocks& blocks, std::map<std::string, std::string>& hashes) {
+  Result<void> WriteIds(const ValidatedBlocks& blocks, std::map<std::string, std::string>& hashes) {
     SnapshotPairWriter pair(files_, folder_, kTransactionIdsPair);
     EarlierIds earlier(*blocks.state());
     Result<void> written;
@@ -116,7 +116,7 @@ class SnapshotWriter {
     return FinishCounted(pair, pair.items(), hashes);
   }
 
-  Result<void> WriteCollections(const JudgedBlocks& blocks, std::map<std::string, std::string>& hashes) {
+  Result<void> WriteCollections(const ValidatedBlocks& blocks, std::map<std::string, std::string>& hashes) {
     CollectionHistory history(blocks);
     GRAPEVINE_ASSIGN(const auto& chaincodes, history.Chaincodes());
     std::vector<state::CollectionPackage> packages;
@@ -173,7 +173,7 @@ class SnapshotWriter {
 };
 
 // Returns a block's previous hash. It also works for the last block of the snapshot with which a chain begins.
-Result<std::string> PreviousHashOf(const JudgedBlocks& blocks, std::uint64_t number) {
+Result<std::string> PreviousHashOf(const ValidatedBlocks& blocks, std::uint64_t number) {
   if (const SnapshotInfo* beginning = blocks.beginning(); beginning != nullptr && beginning->last_block == number) {
     return beginning->previous_block_hash;
   }
@@ -193,7 +193,7 @@ std::string SnapshotCollectionsKey(const state::CollectionPackage& package) {
 }
 
 Result<SnapshotInfo> WriteSnapshot(base::FileSystem& files, const std::string& folder, const std::string& channel,
-                                   state::StateDatabase database, const JudgedBlocks& blocks,
+                                   state::StateDatabase database, const ValidatedBlocks& blocks,
                                    const std::stop_token& stop) {
   if (blocks.state() == nullptr) return Fail(ErrorCode::kUnavailable, "the world state cannot be read at the moment");
   SnapshotWriter writer(files, folder, stop);
@@ -205,7 +205,7 @@ Result<SnapshotInfo> WriteSnapshot(base::FileSystem& files, const std::string& f
   info.last_block_hash = std::move(savepoint.block_hash);
   info.commit_hash = std::move(savepoint.commit_hash);
 
-  const JudgedBlocks until_then = blocks.Until(info.last_block + 1);
+  const ValidatedBlocks until_then = blocks.Until(info.last_block + 1);
   GRAPEVINE_ASSIGN(info.previous_block_hash, PreviousHashOf(until_then, info.last_block));
   auto written = writer.WriteIds(until_then, info.files);
   if (written) written = writer.WriteCollections(until_then, info.files);
@@ -226,4 +226,4 @@ Result<SnapshotInfo> WriteSnapshotOfState(base::FileSystem& files, const std::st
   return written ? writer.Finish(std::move(info)) : std::unexpected(written.error());
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -20,7 +20,7 @@
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ErrorCode;
 using base::Fail;
@@ -167,7 +167,7 @@ Result<void> CheckBeginning(std::uint64_t last_block, const state::StateStore& s
 }
 
 // What the state that ends with `savepoint` knows of its chain.
-Result<JudgedChain> FindChain(const state::Savepoint& savepoint, const state::StateStore& store,
+Result<ValidatedChain> FindChain(const state::Savepoint& savepoint, const state::StateStore& store,
                               const ledger::BlockReader& blocks, std::uint64_t ledger_height,
                               const std::optional<SnapshotInfo>& beginning, const std::string& channel,
                               const msp::ChannelConfigPtr& relative) {
@@ -191,7 +191,7 @@ Result<JudgedChain> FindChain(const state::Savepoint& savepoint, const state::St
       relative == nullptr ? msp::ChannelConfig::Relatives() : msp::ChannelConfig::Relatives(&relative, 1));
   if (!config && config.error().code == ErrorCode::kIo) return std::unexpected(config.error());
   if (!config) return Fail(ErrorCode::kCorrupt, "{}", config.error().message);
-  return JudgedChain{
+  return ValidatedChain{
       .height = savepoint.block + 1, .config = std::move(*config), .config_number = stored->version.block};
 }
 
@@ -233,7 +233,7 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
     savepoint = state->store.ReadSavepoint();
   }
   if (!savepoint) return std::unexpected(savepoint.error());
-  JudgedChain chain;
+  ValidatedChain chain;
   if (*savepoint) {
     GRAPEVINE_ASSIGN(chain, FindChain(**savepoint, state->store, blocks, ledger_height, beginning, channel, relative));
   }
@@ -251,13 +251,13 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
 }
 
 StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::BlockReader& blocks,
-                           state::StateDatabase database, JudgedChain chain, std::string commit_hash,
+                           state::StateDatabase database, ValidatedChain chain, std::string commit_hash,
                            std::uint64_t trusted_height)
     : state_(std::move(state)),
       blocks_(blocks),
       written_(state_->store),
       pending_(written_),
-      judge_(pending_, database, [this](base::ByteView id, std::uint64_t height) { return HasTransaction(id, height); },
+      validator_(pending_, database, [this](base::ByteView id, std::uint64_t height) { return HasTransaction(id, height); },
              {.height = chain.height, .commit_hash = std::move(commit_hash), .config = chain.config}),
       chain_(std::move(chain)),
       trusted_height_(trusted_height),
@@ -274,15 +274,15 @@ Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t heigh
   return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
 }
 
-Result<state::BlockChanges> StateBuilder::JudgeOne(const NextBlock& block) {
+Result<state::BlockChanges> StateBuilder::ValidateOne(const NextBlock& block) {
   if (block.number >= trusted_height_ || block.number == 0) {
-    return block.prepared == nullptr ? judge_.Judge(block.bytes) : judge_.Judge(*block.prepared);
+    return block.prepared == nullptr ? validator_.Validate(block.bytes) : validator_.Validate(*block.prepared);
   }
   std::optional<validation::ParsedBlock> parsed;
   if (block.prepared == nullptr) {
     GRAPEVINE_ASSIGN(parsed, validation::ParsedBlock::Parse(block.bytes));
   }
-  auto changes = judge_.Replay(parsed ? *parsed : block.prepared->block);
+  auto changes = validator_.Replay(parsed ? *parsed : block.prepared->block);
   if (changes || changes.error().code != ErrorCode::kInvalid) return changes;
   return Fail(ErrorCode::kInvalid,
               "{}; the block comes from a Fabric peer, whose files `grapevine ledger audit` checks; to validate it "
@@ -295,35 +295,35 @@ std::shared_ptr<const OpenState> StateBuilder::Freeze() const {
   return snapshot ? std::make_shared<const OpenState>(state_, std::move(*snapshot)) : nullptr;
 }
 
-StateBuilder::Outcome StateBuilder::Judge(std::vector<NextBlock> blocks, base::Task judged_all,
+StateBuilder::Outcome StateBuilder::Validate(std::vector<NextBlock> blocks, base::Task validated_all,
                                           std::uint64_t steps_from) {
   Outcome outcome{.chain = chain_, .transactions = {}, .error = {}};
   std::vector<state::BlockChanges> changes;
   for (const NextBlock& block : blocks) {
-    auto judged = JudgeOne(block);
-    if (!judged) {
-      outcome.error = judged.error();
+    auto validated = ValidateOne(block);
+    if (!validated) {
+      outcome.error = validated.error();
       break;
     }
-    if (RevokesCollectionAccess(judged->updates, pending_)) outcome.revoking_height = block.number + 1;
-    if (&block != &blocks.back()) pending_.Apply(*judged);  // Only the later blocks of the group read it.
+    if (RevokesCollectionAccess(validated->updates, pending_)) outcome.revoking_height = block.number + 1;
+    if (&block != &blocks.back()) pending_.Apply(*validated);  // Only the later blocks of the group read it.
     if (ids_.is_complete()) AddIds(block, ids_);
     if (!IsPublic(block)) state_->public_from = block.number + 1;
-    Count(block, judged->codes, outcome.transactions);
+    Count(block, validated->codes, outcome.transactions);
     NoteIdemixProblem(block, outcome.idemix_problems);
-    NotePolicyFailures(block.number, judge_.policy_failures(), outcome.policy_failures);
-    if (judge_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;
-    if (validation::ChangesDefinitions(judged->updates))
+    NotePolicyFailures(block.number, validator_.policy_failures(), outcome.policy_failures);
+    if (validator_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;
+    if (validation::ChangesDefinitions(validated->updates))
       outcome.chain.definitions = std::make_shared<const DefinitionsVersion>();
-    outcome.chain.config = judge_.position().config;
-    outcome.chain.height = judge_.position().height;
-    outcome.blocks.push_back({block.number, judged->codes.size(), judged->commit_hash});
-    changes.push_back(std::move(*judged));
+    outcome.chain.config = validator_.position().config;
+    outcome.chain.height = validator_.position().height;
+    outcome.blocks.push_back({block.number, validated->codes.size(), validated->commit_hash});
+    changes.push_back(std::move(*validated));
     if (outcome.steps.empty() || (block.number >= steps_from && state_->public_from > block.number))
       outcome.steps.emplace_back();
     outcome.steps.back() = {outcome.chain, nullptr, state_->public_from};
   }
-  judged_all();
+  validated_all();
   blocks.clear();  // The write needs most memory, and nothing of the blocks.
   std::uint64_t next = chain_.height;
   for (FrozenChain& step : outcome.steps) {
@@ -342,4 +342,4 @@ StateBuilder::Outcome StateBuilder::Judge(std::vector<NextBlock> blocks, base::T
   return outcome;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

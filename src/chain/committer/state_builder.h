@@ -1,4 +1,4 @@
-// Judges the blocks of one channel in order and writes what comes of them to its world state.
+// Validates the blocks of one channel in order and writes what comes of them to its world state.
 #pragma once
 
 #include <compare>
@@ -19,7 +19,7 @@
 #include "state/remembered_state.h"
 #include "validation/chain_validator.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // What transactions are counted by; names are Fabric's.
 struct TransactionKind {
@@ -34,8 +34,8 @@ struct TransactionKind {
 // them, and when the state is opened. So whatever was read from them holds while the pointer stays the same.
 struct DefinitionsVersion {};
 
-// Where a chain stands whose blocks below `height` are judged and durable in the world state.
-struct JudgedChain {
+// Where a chain stands whose blocks below `height` are validated and durable in the world state.
+struct ValidatedChain {
   std::uint64_t height = 0;
   msp::ChannelConfigPtr config;  // in force; null before block 0
   std::uint64_t config_number = 0;
@@ -43,7 +43,7 @@ struct JudgedChain {
 };
 
 // A chain with its world state, which later blocks do not change.
-struct FrozenChain : JudgedChain {
+struct FrozenChain : ValidatedChain {
   std::shared_ptr<const OpenState> state{};  // It is null if the database has given no snapshot.
   std::uint64_t public_from = 0;             // No block from this one on touches a collection.
 };
@@ -67,9 +67,9 @@ class StateBuilder {
     std::string commit_hash;  // empty if the chain has none
   };
   struct Outcome {
-    JudgedChain chain;
+    ValidatedChain chain;
     std::map<TransactionKind, std::uint64_t> transactions;
-    // The reason why the next block is not judged. kInvalid: nobody can judge it; kCorrupt as for Open; after others
+    // The reason why the next block is not validated. kInvalid: no peer can validate it; kCorrupt as for Open; after others
     // the builder is of no use any more, and a new one goes on.
     std::optional<base::Error> error;
     std::vector<CommittedBlock> blocks{};        // that have become durable
@@ -78,33 +78,33 @@ class StateBuilder {
     std::vector<std::string> idemix_problems{};  // These are lines for the log, at most one for each block.
     std::vector<std::string> policy_failures{};  // These are lines for the log, one for each transaction.
   };
-  // The next blocks of the chain. They are durable together; `judged` runs before they are written.
+  // The next blocks of the chain. They are durable together; `validated` runs before they are written.
   // From block `steps_from` on, the outcome has a step before each block that touches a collection.
-  Outcome Judge(std::vector<NextBlock> blocks, base::Task judged = [] {}, std::uint64_t steps_from = UINT64_MAX);
+  Outcome Validate(std::vector<NextBlock> blocks, base::Task validated = [] {}, std::uint64_t steps_from = UINT64_MAX);
   // Returns a snapshot of the state, or null if the database gives none.
   std::shared_ptr<const OpenState> Freeze() const;
 
-  const JudgedChain& chain() const { return chain_; }
+  const ValidatedChain& chain() const { return chain_; }
   // The blocks below this height are applied with the codes that a Fabric peer has recorded in them.
   std::uint64_t trusted_height() const { return trusted_height_; }
   std::shared_ptr<const OpenState> state() const { return state_; }
 
  private:
   StateBuilder(std::shared_ptr<OpenState> state, const ledger::BlockReader& blocks, state::StateDatabase database,
-               JudgedChain chain, std::string commit_hash, std::uint64_t trusted_height);
-  base::Result<state::BlockChanges> JudgeOne(const NextBlock& block);
+               ValidatedChain chain, std::string commit_hash, std::uint64_t trusted_height);
+  base::Result<state::BlockChanges> ValidateOne(const NextBlock& block);
   base::Result<bool> HasTransaction(base::ByteView id, std::uint64_t height) const;
 
   std::shared_ptr<OpenState> state_;
   ledger::BlockReader blocks_;
   state::RememberedState written_;
   state::MemoryState pending_;  // what is not written yet, over what is
-  validation::ChainJudge judge_;
-  JudgedChain chain_;
+  validation::ChainValidator validator_;
+  ValidatedChain chain_;
   std::uint64_t trusted_height_;
   // Only a builder that validates from block 0 on sees all ids.
   TransactionIdFilter ids_{chain_.height == 0 && trusted_height_ <= 1};
   bool has_indexes_ = false;  // only a peer that answers rich queries updates their indexes
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -8,10 +8,10 @@
 #include "base/result.h"
 #include "committer/snapshot_source.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Nothing is there but what the ledger says, its blocks and the snapshot before them, so it may be removed at any time.
-// All calls block on the disk: from worker jobs only, one at a time. Real: runtime::LevelDbStateFolder.
+// All calls block on the disk: from worker jobs only, one at a time. Real: datafolder::LevelDbStateFolder.
 class StateFolder {
  public:
   virtual ~StateFolder() = default;
@@ -25,4 +25,4 @@ class StateFolder {
   virtual base::Result<void> Remove() = 0;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

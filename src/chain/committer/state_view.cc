@@ -3,7 +3,7 @@
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 namespace {
 
@@ -16,12 +16,12 @@ HashedKey ToHashedKey(base::ByteView key_hash, const state::StoredValue& value) 
 
 }  // namespace
 
-base::Result<ledger::BlockRun> JudgedState::ReadRun(std::uint64_t first, std::uint64_t last,
+base::Result<ledger::BlockRun> StateView::ReadRun(std::uint64_t first, std::uint64_t last,
                                                     std::size_t max_bytes) const {
   return ledger::ReadRunSingly(first, last, max_bytes, [this](std::uint64_t number) { return Read(number); });
 }
 
-base::Result<ledger::TransactionLocation> JudgedState::FindValidated(base::ByteView id) const {
+base::Result<ledger::TransactionLocation> StateView::FindValidated(base::ByteView id) const {
   GRAPEVINE_ASSIGN(const auto& block, ReadByTransactionId(id));
   GRAPEVINE_ASSIGN(const auto& view, ledger::ParseBlock(block));
   GRAPEVINE_ASSIGN(const auto& codes, ledger::TransactionCodes(view));
@@ -32,21 +32,21 @@ base::Result<ledger::TransactionLocation> JudgedState::FindValidated(base::ByteV
   return base::Fail(base::ErrorCode::kCorrupt, "block {} does not have transaction [{}]", view.header.number, id);
 }
 
-base::Result<base::Bytes> JudgedState::ReadEnvelope(const ledger::TransactionLocation& location) const {
+base::Result<base::Bytes> StateView::ReadEnvelope(const ledger::TransactionLocation& location) const {
   const auto block = Read(location.block);
   GRAPEVINE_ASSIGN(const auto& view, block ? ledger::ParseBlock(*block) : std::unexpected(block.error()));
   if (location.index < view.transactions.size()) return block->Slice(view.transactions[location.index]);
   return base::Fail(base::ErrorCode::kNotFound, "block {} has no transaction {}", location.block, location.index);
 }
 
-base::Result<std::optional<HashedKey>> JudgedState::KeyOf(base::ByteView chaincode, base::ByteView collection,
+base::Result<std::optional<HashedKey>> StateView::KeyOf(base::ByteView chaincode, base::ByteView collection,
                                                           base::ByteView key_hash) const {
   GRAPEVINE_ASSIGN(const auto& value, Get(state::HashedNamespace(chaincode, collection), key_hash));
   if (!value) return std::nullopt;
   return ToHashedKey(key_hash, *value);
 }
 
-base::Result<std::vector<HashedKey>> JudgedState::KeysOf(base::ByteView chaincode, base::ByteView collection,
+base::Result<std::vector<HashedKey>> StateView::KeysOf(base::ByteView chaincode, base::ByteView collection,
                                                          const std::string& after, std::size_t max) const {
   std::vector<HashedKey> keys;
   const auto scanned = Scan(state::HashedNamespace(chaincode, collection), after.empty() ? after : after + '\0', {},
@@ -58,4 +58,4 @@ base::Result<std::vector<HashedKey>> JudgedState::KeysOf(base::ByteView chaincod
   return keys;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,5 +1,5 @@
-// JudgedState is a read-only view of a channel's committed state: the validated blocks and the world state that results
-// from them. Endorsement, queries and private data read through it. In names, "judged" means validated.
+// StateView is a read-only view of a channel's committed state: the validated blocks and the world state that results
+// from them. Endorsement, queries and private data read through it.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@ namespace grapevine::query {
 struct IndexRange;
 }  // namespace grapevine::query
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 class PrivateCursor;
 struct OpenState;
@@ -44,12 +44,12 @@ struct HashedKey {
 };
 
 // Shows the blocks below height(). Its world state may include a few later blocks, unless the view comes from Freeze.
-// Get one on the executor from a GetJudgedState, and pass it to the worker job that reads it. JudgedBlocks is the main
+// Get one on the executor from a GetStateView, and pass it to the worker job that reads it. ValidatedBlocks is the main
 // implementation.
 //
 // Use it on one thread at a time. All calls may block on the disk, and fail with kUnavailable while the state is not
 // open.
-class JudgedState : public state::StateReader {
+class StateView : public state::StateReader {
  public:
   virtual bool is_open() const { return true; }
   virtual std::uint64_t height() const = 0;
@@ -58,7 +58,7 @@ class JudgedState : public state::StateReader {
   // Returns the snapshot from which the peer joined. It is null if there is none, or while the state is not open.
   virtual const SnapshotInfo* beginning() const { return nullptr; }
   // Returns a view of the newest state that does not change any more. Holding it does not delay validation.
-  virtual base::Result<std::shared_ptr<const JudgedState>> Freeze() const = 0;
+  virtual base::Result<std::shared_ptr<const StateView>> Freeze() const = 0;
 
   // These read a serialised common.Block with this peer's validation codes and commit hash. They fail with kNotFound if
   // no validated block matches, and with kInvalid for a transaction from before the snapshot. If several transactions
@@ -111,7 +111,7 @@ class JudgedState : public state::StateReader {
   virtual bool IsPublic(std::uint64_t /*number*/) const { return false; }
 
   // Returns the newest value that this peer holds for an existing private key, or nullopt if it holds none. Only
-  // privatedata::HeldState holds private values.
+  // privatestore::HeldState holds private values.
   virtual base::Result<std::optional<PrivateValue>> ReadPrivate(base::ByteView /*chaincode*/,
                                                                 base::ByteView /*collection*/,
                                                                 base::ByteView /*key*/) const {
@@ -145,6 +145,6 @@ class JudgedState : public state::StateReader {
 };
 
 // Returns a view of what is validated now, for one worker job. It is called on the executor.
-using GetJudgedState = std::function<std::unique_ptr<JudgedState>()>;
+using GetStateView = std::function<std::unique_ptr<StateView>()>;
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -10,7 +10,7 @@
 #include "ledger/chain_start.h"
 #include "msp/config_update.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ErrorCode;
 using base::Result;
@@ -120,4 +120,4 @@ Result<ledger::ChainReport> VerifyStoredChain(base::FileSystem& files, const std
   return report;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -12,7 +12,7 @@
 #include "ledger/block_store.h"
 #include "ledger/chain_verifier.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // This file beside the blocks has the header hash of a configuration block up to which all updates are checked.
 inline constexpr const char* kCheckedConfigNote = "grapevine_checked_config";
@@ -29,4 +29,4 @@ base::Result<void> CheckStoredConfigs(const ledger::BlockStore& store, const bas
 base::Result<ledger::ChainReport> VerifyStoredChain(base::FileSystem& files, const std::string& folder,
                                                     const std::string& snapshot_folder);
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 namespace {
 
@@ -44,4 +44,4 @@ bool TransactionIdFilter::MayContain(base::ByteView id) const {
   });
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // It grows by two bytes for each id, in steps. One thread.
 class TransactionIdFilter {
@@ -31,4 +31,4 @@ class TransactionIdFilter {
   std::vector<std::vector<std::uint64_t>> parts_;  // an id sets bits in one word of one part
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

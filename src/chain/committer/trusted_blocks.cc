@@ -7,7 +7,7 @@
 #include "ledger/store_sharing.h"
 #include "ledger/transaction_codes.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 namespace {
 
@@ -70,4 +70,4 @@ base::Result<void> RenewTrustedBlocks(const ledger::BlockReader& blocks, const l
   return written ? UpdateTrustNote(blocks, kTrustedBlocksNote, DescribeTrustedBlocks(view)) : written;
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

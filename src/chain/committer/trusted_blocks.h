@@ -13,7 +13,7 @@
 #include "ledger/block_maintenance.h"
 #include "ledger/block_store.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // The name of the file beside the blocks.
 inline constexpr const char* kTrustedBlocksNote = "grapevine_trusted_blocks";
@@ -40,4 +40,4 @@ base::Result<std::optional<std::uint64_t>> ReadNotedTrust(base::FileSystem& file
 // replace damaged blocks.
 base::Result<void> RenewTrustedBlocks(const ledger::BlockReader& blocks, const ledger::BlockCopies& copies = {});
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

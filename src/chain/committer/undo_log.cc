@@ -7,7 +7,7 @@
 #include "ledger/varint.h"
 #include "state/state_keys.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::ByteView;
 using base::Result;
@@ -159,4 +159,4 @@ Result<void> UndoLog::WriteEach(const base::IndexChanges& changes, bool sync) {
   return Checked(written);
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

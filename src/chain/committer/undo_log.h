@@ -14,7 +14,7 @@
 
 #include "base/files.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // Wraps the index of a state::StateStore. It normally keeps only the written keys, in memory. The replaced values are
 // read and stored only on request. Any thread may read; all other calls come from one worker job at a time.
@@ -80,4 +80,4 @@ class UndoLog final : public base::KeyValueIndex {
   std::vector<std::string> obsolete_;  // The next write removes these records.
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

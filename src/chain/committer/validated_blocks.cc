@@ -11,7 +11,7 @@
 #include "ledger/transaction_codes.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 using base::Bytes;
 using base::ErrorCode;
@@ -59,13 +59,13 @@ Bytes Serialize(ledger::BlockView& block, const state::BlockVerdict& verdict) {
 
 }  // namespace
 
-Result<Bytes> JudgedBlocks::Fill(const Bytes& block) const {
+Result<Bytes> ValidatedBlocks::Fill(const Bytes& block) const {
   GRAPEVINE_ASSIGN(auto&& view, ledger::ParseBlock(block));
   GRAPEVINE_ASSIGN(const auto& verdict, ReadVerdict(view.header.number));
   return Serialize(view, verdict);
 }
 
-Result<state::BlockVerdict> JudgedBlocks::ReadVerdict(std::uint64_t number) const {
+Result<state::BlockVerdict> ValidatedBlocks::ReadVerdict(std::uint64_t number) const {
   if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   if (state_ == nullptr) return NotOpen();
   GRAPEVINE_ASSIGN(auto&& verdict, state_->store.VerdictOf(number));
@@ -73,21 +73,21 @@ Result<state::BlockVerdict> JudgedBlocks::ReadVerdict(std::uint64_t number) cons
   return std::move(*verdict);
 }
 
-Result<ledger::TransactionLocation> JudgedBlocks::FindTransaction(base::ByteView id) const {
+Result<ledger::TransactionLocation> ValidatedBlocks::FindTransaction(base::ByteView id) const {
   return blocks_.FindTransaction(id, height_);
 }
 
-Result<void> JudgedBlocks::ScanTransactionIds(const std::function<bool(base::ByteView id)>& visit) const {
+Result<void> ValidatedBlocks::ScanTransactionIds(const std::function<bool(base::ByteView id)>& visit) const {
   return blocks_.ScanTransactionIds(height_, visit);
 }
 
-Result<Bytes> JudgedBlocks::Read(std::uint64_t number) const {
+Result<Bytes> ValidatedBlocks::Read(std::uint64_t number) const {
   if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   const auto block = blocks_.Read(number);
   return block ? Fill(*block) : block;
 }
 
-Result<ledger::BlockRun> JudgedBlocks::ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
+Result<ledger::BlockRun> ValidatedBlocks::ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
   if (first >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", first);
   auto run = blocks_.ReadRun(first, std::min(last, height_ - 1), max_bytes);
   if (!run) return run;
@@ -104,23 +104,23 @@ Result<ledger::BlockRun> JudgedBlocks::ReadRun(std::uint64_t first, std::uint64_
   return run;
 }
 
-Result<ledger::BlockHashes> JudgedBlocks::ReadHashes(std::uint64_t number) const {
+Result<ledger::BlockHashes> ValidatedBlocks::ReadHashes(std::uint64_t number) const {
   if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   return blocks_.ReadHashes(number);
 }
 
-Result<Bytes> JudgedBlocks::ReadByHash(base::ByteView header_hash) const {
+Result<Bytes> ValidatedBlocks::ReadByHash(base::ByteView header_hash) const {
   const auto block = blocks_.ReadByHash(header_hash);
   return block ? Fill(*block) : block;
 }
 
-Result<Bytes> JudgedBlocks::ReadByTransactionId(base::ByteView id) const {
+Result<Bytes> ValidatedBlocks::ReadByTransactionId(base::ByteView id) const {
   const auto block = blocks_.ReadByTransactionId(id, height_);
   if (!block) return std::unexpected(ExplainMissing(id, block.error()));
   return Fill(*block);
 }
 
-Result<ledger::TransactionLocation> JudgedBlocks::FindValidated(base::ByteView id) const {
+Result<ledger::TransactionLocation> ValidatedBlocks::FindValidated(base::ByteView id) const {
   auto found = FindTransaction(id);
   if (!found) return std::unexpected(ExplainMissing(id, std::move(found.error())));
   GRAPEVINE_ASSIGN(const auto& verdict, ReadVerdict(found->block));
@@ -131,7 +131,7 @@ Result<ledger::TransactionLocation> JudgedBlocks::FindValidated(base::ByteView i
   return found;
 }
 
-base::Error JudgedBlocks::ExplainMissing(base::ByteView id, base::Error error) const {
+base::Error ValidatedBlocks::ExplainMissing(base::ByteView id, base::Error error) const {
   if (error.code != ErrorCode::kNotFound || beginning() == nullptr) return error;
   const auto is_earlier = state_->store.HasSnapshotId(id);
   if (!is_earlier) return is_earlier.error();
@@ -142,52 +142,52 @@ base::Error JudgedBlocks::ExplainMissing(base::ByteView id, base::Error error) c
       .error();
 }
 
-Result<JudgedBlocks> JudgedBlocks::AtOneMoment() const {
+Result<ValidatedBlocks> ValidatedBlocks::AtOneMoment() const {
   if (state_ == nullptr) return NotOpen();
   if (frozen_state() != nullptr) return *this;
   GRAPEVINE_ASSIGN(auto&& snapshot, state_->index->TakeSnapshot());
   auto state = std::make_shared<const OpenState>(state_, std::move(snapshot));
   GRAPEVINE_ASSIGN(const auto& savepoint, state->store.ReadSavepoint());
   if (!savepoint) return Fail(ErrorCode::kUnavailable, "no block is validated yet");
-  return JudgedBlocks(blocks_, std::move(state), savepoint->block + 1, first_block_);
+  return ValidatedBlocks(blocks_, std::move(state), savepoint->block + 1, first_block_);
 }
 
-Result<std::shared_ptr<const JudgedState>> JudgedBlocks::Freeze() const {
+Result<std::shared_ptr<const StateView>> ValidatedBlocks::Freeze() const {
   GRAPEVINE_ASSIGN(auto&& moment, AtOneMoment());
-  return std::make_shared<const JudgedBlocks>(std::move(moment));
+  return std::make_shared<const ValidatedBlocks>(std::move(moment));
 }
 
-const SnapshotInfo* JudgedBlocks::beginning() const {
+const SnapshotInfo* ValidatedBlocks::beginning() const {
   if (state_ == nullptr) return nullptr;
   const OpenState& whole = state_->origin == nullptr ? *state_ : *state_->origin;
   return whole.beginning ? &*whole.beginning : nullptr;
 }
 
-Result<bool> JudgedBlocks::HasTransaction(base::ByteView id) const {
+Result<bool> ValidatedBlocks::HasTransaction(base::ByteView id) const {
   GRAPEVINE_ASSIGN(const auto& found, blocks_.index().FindTransaction(id, height_));
   if (found) return true;
   if (state_ == nullptr) return NotOpen();
   return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
 }
 
-Result<std::optional<state::StoredValue>> JudgedBlocks::Get(base::ByteView name_space, base::ByteView key) const {
+Result<std::optional<state::StoredValue>> ValidatedBlocks::Get(base::ByteView name_space, base::ByteView key) const {
   return state_ == nullptr ? NotOpen() : state_->store.Get(name_space, key);
 }
 
-Result<bool> JudgedBlocks::MayHaveMetadata(base::ByteView name_space) const {
+Result<bool> ValidatedBlocks::MayHaveMetadata(base::ByteView name_space) const {
   return state_ == nullptr ? NotOpen() : state_->store.MayHaveMetadata(name_space);
 }
 
-Result<void> JudgedBlocks::Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
+Result<void> ValidatedBlocks::Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
                                 const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const {
   return state_ == nullptr ? NotOpen() : state_->store.Scan(name_space, start, end, visit);
 }
 
-Result<std::vector<state::ExpiringKey>> JudgedBlocks::ExpiringAt(std::uint64_t block) const {
+Result<std::vector<state::ExpiringKey>> ValidatedBlocks::ExpiringAt(std::uint64_t block) const {
   return state_ == nullptr ? NotOpen() : state_->store.ExpiringAt(block);
 }
 
-Result<std::vector<state::Version>> JudgedBlocks::VersionsOf(base::ByteView chaincode, base::ByteView key,
+Result<std::vector<state::Version>> ValidatedBlocks::VersionsOf(base::ByteView chaincode, base::ByteView key,
                                                              std::size_t max) const {
   if (state_ == nullptr) return NotOpen();
   std::vector<state::Version> versions;
@@ -199,17 +199,17 @@ Result<std::vector<state::Version>> JudgedBlocks::VersionsOf(base::ByteView chai
   return versions;
 }
 
-Result<std::vector<std::string>> JudgedBlocks::Chaincodes() const { return CollectionHistory(*this).Chaincodes(); }
+Result<std::vector<std::string>> ValidatedBlocks::Chaincodes() const { return CollectionHistory(*this).Chaincodes(); }
 
-Result<std::string> JudgedBlocks::CollectionsFor(base::ByteView chaincode, std::uint64_t block) const {
+Result<std::string> ValidatedBlocks::CollectionsFor(base::ByteView chaincode, std::uint64_t block) const {
   return CollectionHistory(*this).PackageBefore(chaincode, block);
 }
 
-Result<std::vector<Bytes>> JudgedBlocks::ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
+Result<std::vector<Bytes>> ValidatedBlocks::ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
   return ledger::ReadSerialized(blocks_, first, last, max_bytes, [this](ledger::BlockView& block) {
     // A state that cannot be read at the moment is no reason to withhold a block.
     return Serialize(block, ReadVerdict(block.header.number).value_or(state::BlockVerdict()));
   });
 }
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,6 +1,6 @@
 // Blocks of a ledger with what this node knows about their transactions.
 //
-// Orderers leave two slots of a block's metadata to the peer that judges it: slot 2 gets one code for each transaction,
+// Orderers leave two slots of a block's metadata to the peer that validates it: slot 2 gets one code for each transaction,
 // slot 4 the commit hash. What the block files have there may be another peer's claim, so it is never shown.
 #pragma once
 
@@ -22,7 +22,7 @@
 #include "ledger/block_store.h"
 #include "state/state_store.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 
 // An open world state. It stays open as long as it is shared.
 struct OpenState {
@@ -46,7 +46,7 @@ struct OpenState {
   std::unique_ptr<base::KeyValueIndex> index;
   state::StateStore store;
   std::optional<SnapshotInfo> beginning{};  // the snapshot with which the state began; nothing: there is none
-  // No judged block from this one on touches or defines a collection. The state's builder raises it before it writes.
+  // No validated block from this one on touches or defines a collection. The state's builder raises it before it writes.
   std::atomic<std::uint64_t> public_from = UINT64_MAX;
   // Most states have no transaction ids from a snapshot, and are not searched for them. The state's builder sets this
   // before it shares the state.
@@ -55,10 +55,10 @@ struct OpenState {
 };
 
 // A value: copy it into jobs, any thread. All calls block on the disk.
-class JudgedBlocks : public JudgedState {
+class ValidatedBlocks : public StateView {
  public:
   // `state` knows the blocks below `height`; null if it is not open. `first_block` is that of the ledger.
-  JudgedBlocks(ledger::BlockReader blocks, std::shared_ptr<const OpenState> state, std::uint64_t height,
+  ValidatedBlocks(ledger::BlockReader blocks, std::shared_ptr<const OpenState> state, std::uint64_t height,
                std::uint64_t first_block = 0)
       : blocks_(std::move(blocks)), state_(std::move(state)), height_(height), first_block_(first_block) {}
 
@@ -68,7 +68,7 @@ class JudgedBlocks : public JudgedState {
     return first_block_ > 0 || beginning() == nullptr ? first_block_ : beginning()->last_block + 1;
   }
   const SnapshotInfo* beginning() const override;
-  base::Result<std::shared_ptr<const JudgedState>> Freeze() const override;
+  base::Result<std::shared_ptr<const StateView>> Freeze() const override;
   base::Result<base::Bytes> Read(std::uint64_t number) const override;
   base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const override;
   base::Result<ledger::BlockHashes> ReadHashes(std::uint64_t number) const override;
@@ -88,7 +88,7 @@ class JudgedBlocks : public JudgedState {
   base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
   base::Result<std::vector<state::Version>> VersionsOf(base::ByteView chaincode, base::ByteView key,
                                                        std::size_t max) const override;
-  using JudgedState::ReadChanges;
+  using StateView::ReadChanges;
   base::Result<std::vector<validation::KeyChange>> ReadChanges(base::ByteView chaincode, base::ByteView key,
                                                                std::span<const state::Version> versions) const override;
   base::Result<std::vector<std::string>> Chaincodes() const override;
@@ -107,10 +107,10 @@ class JudgedBlocks : public JudgedState {
     return blocks_.FindTransactionIds(height_, beginning, visit);
   }
 
-  // Returns the blocks below another height, which must all be judged.
-  JudgedBlocks Until(std::uint64_t height) const { return {blocks_, state_, height, first_block_}; }
+  // Returns the blocks below another height, which must all be validated.
+  ValidatedBlocks Until(std::uint64_t height) const { return {blocks_, state_, height, first_block_}; }
   // Returns what Freeze does, as a value. kUnavailable before the first block, and while the state is not open.
-  base::Result<JudgedBlocks> AtOneMoment() const;
+  base::Result<ValidatedBlocks> AtOneMoment() const;
   // Returns the store of the world state, which may have grown beyond the height. Null while it is not open.
   const state::StateStore* state() const { return state_ == nullptr ? nullptr : &state_->store; }
 
@@ -132,4 +132,4 @@ class JudgedBlocks : public JudgedState {
   std::uint64_t first_block_;
 };
 
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -19,7 +19,7 @@ enum class BlockOrigin : std::uint8_t {
 };
 
 // Puts blocks in order, verifies each under the configuration that the blocks before it have set, and stores them
-// (docs/protocol/state-transfer.md#one-chain). Implemented by node::BlockCommitter; tests have a given one. One
+// (docs/protocol/state-transfer.md#one-chain). Implemented by node::BlockAppender; tests have a given one. One
 // executor.
 class BlockSink {
  public:

@@ -38,7 +38,7 @@ class ChainVerifier {
   }
 
  private:
-  // False: the rest cannot be judged.
+  // False: the rest cannot be verified.
   Result<bool> ReadFile(std::uint64_t number, bool last) {
     path_ = BlockFilePath(folder_, number);
     GRAPEVINE_ASSIGN(auto&& file, OpenBlockFile(files_, path_));

@@ -1,5 +1,5 @@
 // The blockchain of one channel, with an asynchronous interface for appending and reading blocks. Unlike Fabric's
-// ledger it holds only the blocks; follower::Follower validates them afterwards and keeps the world state.
+// ledger it holds only the blocks; committer::Committer validates them afterwards and keeps the world state.
 #pragma once
 
 #include <cstddef>

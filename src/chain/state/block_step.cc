@@ -26,7 +26,7 @@ Result<std::uint8_t> CheckAgainstState(const ReadWriteSet& set, const StateReade
   return CheckReads(set, state, updates);
 }
 
-Result<void> JudgeTransaction(const CheckedBlock& block, const Version& version, const StateReader& state,
+Result<void> ValidateTransaction(const CheckedBlock& block, const Version& version, const StateReader& state,
                               StateDatabase database, BlockChanges& changes) {
   const CheckedTransaction& transaction = block.transactions[version.transaction];
   auto& code = changes.codes[version.transaction];
@@ -79,8 +79,8 @@ Result<BlockChanges> ApplyBlock(const CheckedBlock& block, const StateReader& st
   }
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {
     if (block.transactions[i].code != kValid) continue;
-    const auto judged = JudgeTransaction(block, {block.number, i}, state, database, changes);
-    if (!judged) return base::Wrap(judged.error(), "block {}, transaction {}", block.number, i);
+    const auto validated = ValidateTransaction(block, {block.number, i}, state, database, changes);
+    if (!validated) return base::Wrap(validated.error(), "block {}, transaction {}", block.number, i);
   }
   // Block 1 begins the chain of hashes.
   if (block.number == 1 || (block.number > 1 && !block.previous_commit_hash.empty())) {

@@ -39,7 +39,7 @@ enum class StateDatabase { kLevelDb, kCouchDb };
 using BlockToLive = std::function<base::Result<std::uint64_t>(base::ByteView chaincode, base::ByteView collection)>;
 
 // `state` is that after the block before. kInvalid: the protocol does not define the outcome of this block, and nothing
-// after it can be judged; other errors are those of reading.
+// after it can be validated; other errors are those of reading.
 base::Result<BlockChanges> ApplyBlock(const CheckedBlock& block, const StateReader& state, StateDatabase database,
                                       const BlockToLive& block_to_live);
 

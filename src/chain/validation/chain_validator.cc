@@ -66,7 +66,7 @@ Result<msp::ChannelConfigPtr> ConfigurationIn(const state::StateReader& state, s
   return msp::ChannelConfig::FromEnvelope(std::move(channel_id), stored->value, relatives);
 }
 
-struct ChainJudge::Step {
+struct ChainValidator::Step {
   Step(const PreparedBlock& prepared_block, Rules rules, const state::StateReader& state,
        ChaincodeDefinitions& definitions, PolicyResolver& policies)
       : prepared(prepared_block),
@@ -76,18 +76,18 @@ struct ChainJudge::Step {
 
   const PreparedBlock& prepared;
   std::vector<Code> codes;
-  EndorsementJudge endorsements;
-  LegacyJudge legacy;                 // used below capability V2_0
+  EndorsementValidator endorsements;
+  LegacyValidator legacy;                 // used below capability V2_0
   msp::ChannelConfigPtr next_config;  // set if the block changes the configuration
 };
 
-ChainJudge::ChainJudge(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
+ChainValidator::ChainValidator(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
                        ChainPosition position)
     : state_(state), database_(database), find_id_(std::move(find_id)), position_(std::move(position)) {
   if (position_.config != nullptr) Use(position_.config);
 }
 
-void ChainJudge::Use(msp::ChannelConfigPtr config) {
+void ChainValidator::Use(msp::ChannelConfigPtr config) {
   position_.config = std::move(config);
   checker_ = SignatureChecker();  // The old checker has cached results of the old configuration.
   rules_ = RulesOf(*position_.config);
@@ -97,14 +97,14 @@ void ChainJudge::Use(msp::ChannelConfigPtr config) {
   definitions_ = std::make_unique<ChaincodeDefinitions>(state_, database_, is_legacy);
 }
 
-Result<state::BlockChanges> ChainJudge::Judge(const base::Bytes& block) {
+Result<state::BlockChanges> ChainValidator::Validate(const base::Bytes& block) {
   if (position_.height == 0) return ValidateGenesis(block);
   GRAPEVINE_ASSIGN(auto&& prepared, PreparedBlock::Parse(block, position_.config));
   prepared.CheckSignatures(checker_);
-  return Judge(prepared);
+  return Validate(prepared);
 }
 
-Result<state::BlockChanges> ChainJudge::ValidateGenesis(const base::Bytes& block) {
+Result<state::BlockChanges> ChainValidator::ValidateGenesis(const base::Bytes& block) {
   GRAPEVINE_ASSIGN(auto&& config, msp::ChannelConfig::FromBlock(block));
   GRAPEVINE_ASSIGN(const auto& parsed, ParsedBlock::Parse(block));
   if (parsed.number() != 0) return Fail(ErrorCode::kInvalid, "expected block 0, got block {}", parsed.number());
@@ -112,8 +112,8 @@ Result<state::BlockChanges> ChainJudge::ValidateGenesis(const base::Bytes& block
   return Apply(parsed, {Code::kValid});
 }
 
-Result<state::BlockChanges> ChainJudge::Judge(const PreparedBlock& prepared) {
-  if (prepared.config != position_.config) return Judge(prepared.block.bytes);
+Result<state::BlockChanges> ChainValidator::Validate(const PreparedBlock& prepared) {
+  if (prepared.config != position_.config) return Validate(prepared.block.bytes);
   const std::uint64_t number = prepared.block.number();
   if (number != position_.height) {
     return Fail(ErrorCode::kInvalid, "expected block {}, got block {}", position_.height, number);
@@ -134,7 +134,7 @@ Result<state::BlockChanges> ChainJudge::Judge(const PreparedBlock& prepared) {
   return changes;
 }
 
-Result<std::vector<PolicyFailure>> ChainJudge::FindPolicyFailures(const PreparedBlock& block,
+Result<std::vector<PolicyFailure>> ChainValidator::FindPolicyFailures(const PreparedBlock& block,
                                                                   std::span<const std::size_t> transactions) {
   Step step(block, rules_, state_, *definitions_, *policies_);
   for (const std::size_t index : transactions) {
@@ -143,7 +143,7 @@ Result<std::vector<PolicyFailure>> ChainJudge::FindPolicyFailures(const Prepared
   return step.endorsements.TakeFailures();
 }
 
-Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
+Result<void> ChainValidator::ValidateTransaction(Step& step, std::size_t index) {
   const Transaction& transaction = step.prepared.block.transactions[index];
   Code& code = step.codes[index];
   const bool has_headers = transaction.form == Code::kValid || transaction.stage != Transaction::Stage::kHeaders;
@@ -176,7 +176,7 @@ Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
 
 // Parses the configuration in a CONFIG transaction, without checking its update. Replay relies on the Fabric peer for
 // that, whose release may have accepted certificates that today's rules refuse.
-Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& transaction) const {
+Result<msp::ChannelConfigPtr> ChainValidator::NextConfiguration(const Transaction& transaction) const {
   auto config =
       msp::ChannelConfig::FromEnvelope(position_.config->channel_id(), transaction.data, {&position_.config, 1});
   if (!config) return config;
@@ -187,7 +187,7 @@ Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& t
   return config;
 }
 
-Result<Code> ChainJudge::ValidateEndorserTransaction(Step& step, std::size_t index) {
+Result<Code> ChainValidator::ValidateEndorserTransaction(Step& step, std::size_t index) {
   const Transaction& transaction = step.prepared.block.transactions[index];
   GRAPEVINE_ASSIGN(const auto& known, find_id_(transaction.id, position_.height));
   if (known) {
@@ -195,7 +195,7 @@ Result<Code> ChainJudge::ValidateEndorserTransaction(Step& step, std::size_t ind
     return Code::kDuplicateId;
   }
   if (transaction.form != Code::kValid) return transaction.form;
-  if (rules_ < Rules::kV2_0) return step.legacy.Judge(index);
+  if (rules_ < Rules::kV2_0) return step.legacy.Validate(index);
   const ByteView invoked = transaction.chaincode->name;
   const auto code = ValidateNamespace(step, index, invoked);
   if (!code || *code != Code::kValid) return code;
@@ -207,7 +207,7 @@ Result<Code> ChainJudge::ValidateEndorserTransaction(Step& step, std::size_t ind
   return Code::kValid;
 }
 
-Result<Code> ChainJudge::ValidateNamespace(Step& step, std::size_t index, ByteView name_space) {
+Result<Code> ChainValidator::ValidateNamespace(Step& step, std::size_t index, ByteView name_space) {
   GRAPEVINE_ASSIGN(const auto& definition, definitions_->Find(name_space));
   if (definition == nullptr) return Code::kInvalidChaincode;
   msp::PolicyPtr policy;
@@ -227,7 +227,7 @@ Result<Code> ChainJudge::ValidateNamespace(Step& step, std::size_t index, ByteVi
 
 // Fails if a transaction, even an invalid one, writes to a collection that does not exist. It would be undefined which
 // peers should have its private data.
-Result<void> ChainJudge::CheckCollections(const ParsedBlock& block) {
+Result<void> ChainValidator::CheckCollections(const ParsedBlock& block) {
   // The collections of `_lifecycle` count under every capability, as they do in Fabric's ledger.
   ChaincodeDefinitions of_ledger(state_, database_, false);
   ChaincodeDefinitions& definitions = rules_ < Rules::kV2_0 ? of_ledger : *definitions_;
@@ -250,7 +250,7 @@ Result<void> ChainJudge::CheckCollections(const ParsedBlock& block) {
   return {};
 }
 
-Result<state::BlockChanges> ChainJudge::Apply(const ParsedBlock& block, const std::vector<Code>& codes) {
+Result<state::BlockChanges> ChainValidator::Apply(const ParsedBlock& block, const std::vector<Code>& codes) {
   const std::string hash = block.view.header.Hash().ToString();
   state::CheckedBlock checked{block.number(), hash, {}, position_.commit_hash};
   for (std::size_t i = 0; i < codes.size(); ++i) {
@@ -265,10 +265,10 @@ Result<state::BlockChanges> ChainJudge::Apply(const ParsedBlock& block, const st
   return changes;
 }
 
-Result<state::BlockChanges> ChainJudge::Replay(const ParsedBlock& block) {
+Result<state::BlockChanges> ChainValidator::Replay(const ParsedBlock& block) {
   const auto codes = ledger::TransactionCodes(block.view);
   if (position_.height == 0 || block.number() != position_.height || !codes || codes->contains(ledger::kNotValidated)) {
-    return Judge(block.bytes);
+    return Validate(block.bytes);
   }
   const std::string hash = block.view.header.Hash().ToString();
   state::CheckedBlock checked{block.number(), hash, {}, position_.commit_hash, /*has_final_codes=*/true};
@@ -300,7 +300,7 @@ Result<state::BlockChanges> ChainJudge::Replay(const ParsedBlock& block) {
   return changes;
 }
 
-Result<state::BlockChanges> ChainJudge::ChangesOf(const state::CheckedBlock& block) {
+Result<state::BlockChanges> ChainValidator::ChangesOf(const state::CheckedBlock& block) {
   ChaincodeDefinitions of_ledger(state_, database_, false);
   ChaincodeDefinitions& definitions = rules_ < Rules::kV2_0 ? of_ledger : *definitions_;
   const auto block_to_live = [&](ByteView chaincode, ByteView collection) {
@@ -309,7 +309,7 @@ Result<state::BlockChanges> ChainJudge::ChangesOf(const state::CheckedBlock& blo
   return state::ApplyBlock(block, state_, database_, block_to_live);
 }
 
-void ChainJudge::Advance(const state::BlockChanges& changes) {
+void ChainValidator::Advance(const state::BlockChanges& changes) {
   definitions_->Forget(changes.updates);
   policy_failures_.clear();
   ++position_.height;

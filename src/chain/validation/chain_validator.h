@@ -1,6 +1,6 @@
-// ChainJudge is the transaction validator of one channel. For each block in order, it computes what every Fabric peer
+// ChainValidator is the transaction validator of one channel. For each block in order, it computes what every Fabric peer
 // must compute: the validation codes, the changes to the world state, and the commit hash
-// (docs/protocol/validation.md). In names, "judge" means validate.
+// (docs/protocol/validation.md).
 //
 // It is synchronous and writes nothing; the caller stores the results.
 #pragma once
@@ -41,12 +41,12 @@ using FindTransactionId = std::function<base::Result<bool>(base::ByteView id, st
 base::Result<msp::ChannelConfigPtr> ConfigurationIn(const state::StateReader& state, std::string channel_id,
                                                     msp::ChannelConfig::Relatives relatives = {});
 
-// Construct it at the position of the world state. Then call Judge for each block, and apply the returned changes to
+// Construct it at the position of the world state. Then call Validate for each block, and apply the returned changes to
 // `state` before the next call. Use it on one thread at a time. `state`, and everything that `find_id` uses, must
 // outlive it.
-class ChainJudge {
+class ChainValidator {
  public:
-  ChainJudge(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
+  ChainValidator(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
              ChainPosition position);
 
   // Validates the next block, whose header and orderer signatures the caller has verified. The transaction of block 0
@@ -55,18 +55,18 @@ class ChainJudge {
   // kInvalid means that the block's result cannot be determined, so no later block can be validated either: Fabric does
   // not define it, or it needs a validation plugin or an undecided Idemix verdict. Other errors come from reading the
   // state, and a retry may succeed.
-  base::Result<state::BlockChanges> Judge(const base::Bytes& block);
+  base::Result<state::BlockChanges> Validate(const base::Bytes& block);
   // Validates a block that was parsed, and whose signatures were checked, in advance. That work is repeated if the
   // configuration has changed since.
-  base::Result<state::BlockChanges> Judge(const PreparedBlock& block);
+  base::Result<state::BlockChanges> Validate(const PreparedBlock& block);
   // Applies the next block with the validation codes in its metadata, which the caller trusts, as Fabric does when it
-  // rebuilds its databases. A block without codes is validated. The errors are those of Judge; kInvalid also says that
+  // rebuilds its databases. A block without codes is validated. The errors are those of Validate; kInvalid also says that
   // the block has another commit hash than its transactions give.
   base::Result<state::BlockChanges> Replay(const ParsedBlock& block);
 
   // Checks only the endorsements of some transactions of the next block, given in ascending order, and returns their
   // failures. They must include the transactions that change the policies of their keys. Only their signatures need to
-  // be checked, under the position's configuration. The position is unchanged; the errors are those of Judge.
+  // be checked, under the position's configuration. The position is unchanged; the errors are those of Validate.
   base::Result<std::vector<PolicyFailure>> FindPolicyFailures(const PreparedBlock& block,
                                                               std::span<const std::size_t> transactions);
 

@@ -20,7 +20,7 @@ namespace grapevine::validation {
 inline constexpr base::ByteView kLifecycleNamespace = "_lifecycle";
 inline constexpr base::ByteView kLegacyNamespace = "lscc";  // where definitions were before application capability V2_0
 inline constexpr base::ByteView kImplicitCollectionPrefix = "_implicit_org_";
-inline constexpr base::ByteView kBuiltInPlugin = "vscc";  // judges transactions by these rules
+inline constexpr base::ByteView kBuiltInPlugin = "vscc";  // validates transactions by these rules
 
 // ChaincodeData, an entry of `lscc`. Borrows from it.
 struct LegacyChaincode {

@@ -13,7 +13,7 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-struct EndorsementJudge::Question {
+struct EndorsementValidator::Question {
   std::size_t transaction;
   ByteView name_space;
   const ChaincodeDefinition& definition;
@@ -36,7 +36,7 @@ struct EndorsementJudge::Question {
   }
 };
 
-EndorsementJudge::EndorsementJudge(const PreparedBlock& block, Rules rules, const state::StateReader& state,
+EndorsementValidator::EndorsementValidator(const PreparedBlock& block, Rules rules, const state::StateReader& state,
                                    PolicyResolver& policies)
     : block_(block),
       rules_(rules),
@@ -54,7 +54,7 @@ EndorsementJudge::EndorsementJudge(const PreparedBlock& block, Rules rules, cons
   }
 }
 
-void EndorsementJudge::NoteMetadataWrites(std::size_t transaction) {
+void EndorsementValidator::NoteMetadataWrites(std::size_t transaction) {
   const auto& results = block_.block.transactions[transaction].results;
   if (!results) return;
   const auto note = [&](ByteView name_space, ByteView collection, const std::vector<state::MetadataWrite>& writes) {
@@ -68,7 +68,7 @@ void EndorsementJudge::NoteMetadataWrites(std::size_t transaction) {
   }
 }
 
-Result<bool> EndorsementJudge::MayWrite(std::size_t transaction, ByteView name_space,
+Result<bool> EndorsementValidator::MayWrite(std::size_t transaction, ByteView name_space,
                                         const ChaincodeDefinition& definition, const msp::PolicyPtr& policy) {
   if (first_without_action_ < transaction) {
     return Fail(ErrorCode::kInvalid, "it follows transaction {}, which has no action", first_without_action_);
@@ -84,7 +84,7 @@ Result<bool> EndorsementJudge::MayWrite(std::size_t transaction, ByteView name_s
   return answer;
 }
 
-Result<bool> EndorsementJudge::Answer(Question& question) {
+Result<bool> EndorsementValidator::Answer(Question& question) {
   if (rules_ < Rules::kV1_3) {
     if (question.signers.has_garbage_endorser) return false;
     return question.Satisfies(question.policy);
@@ -113,7 +113,7 @@ Result<bool> EndorsementJudge::Answer(Question& question) {
   return question.Satisfies(question.policy);
 }
 
-Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collection, ByteView key) {
+Result<bool> EndorsementValidator::MayWriteKey(Question& question, ByteView collection, ByteView key) {
   if (first_undecodable_ < question.transaction) {
     return Fail(ErrorCode::kInvalid, "it writes after transaction {}, which does not decode", first_undecodable_);
   }
@@ -137,7 +137,7 @@ Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collecti
   return question.Satisfies(policy != nullptr ? policy : question.policy);
 }
 
-Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView collection, ByteView key) const {
+Result<bool> EndorsementValidator::HasNewPolicy(const Question& question, ByteView collection, ByteView key) const {
   const auto writers = metadata_writes_.find({question.name_space, collection, key});
   if (writers == metadata_writes_.end()) return false;
   bool changed = false;
@@ -156,14 +156,14 @@ Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView c
   return changed;
 }
 
-Result<std::string> EndorsementJudge::PolicyOfKey(ByteView name_space, ByteView collection, ByteView key) const {
+Result<std::string> EndorsementValidator::PolicyOfKey(ByteView name_space, ByteView collection, ByteView key) const {
   const auto metadata = collection.empty() ? state_.MetadataOf(name_space, key)
                                            : state_.MetadataOf(state::HashedNamespace(name_space, collection), key);
   if (!metadata) return std::unexpected(metadata.error());
   return KeyPolicyIn(*metadata);
 }
 
-Result<msp::PolicyPtr> EndorsementJudge::PolicyOfCollection(const Question& question, ByteView collection) {
+Result<msp::PolicyPtr> EndorsementValidator::PolicyOfCollection(const Question& question, ByteView collection) {
   if (question.definition.is_legacy) return nullptr;
   if (collection.starts_with(kImplicitCollectionPrefix)) {
     return policies_.ImplicitCollection(std::string(collection.substr(kImplicitCollectionPrefix.size())));

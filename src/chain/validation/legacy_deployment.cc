@@ -77,13 +77,13 @@ std::optional<Invocation> ReadInvocation(ByteView proposal, bool has_private_dat
   return invocation;
 }
 
-class DeploymentJudge {
+class DeploymentValidator {
  public:
-  DeploymentJudge(const Transaction& transaction, const TransactionSigners& signers, DeploymentRules rules,
+  DeploymentValidator(const Transaction& transaction, const TransactionSigners& signers, DeploymentRules rules,
                   const state::StateReader& state, PolicyResolver& policies)
       : transaction_(transaction), signers_(signers), rules_(rules), state_(state), policies_(policies) {}
 
-  Result<bool> Judge(const Invocation& invocation) {
+  Result<bool> Validate(const Invocation& invocation) {
     const ByteView name = invocation.chaincode.chaincode_id().name();
     const state::NamespaceSet* set = FindWrites(name);
     if (set == nullptr) return false;
@@ -100,7 +100,7 @@ class DeploymentJudge {
     if (invocation.is_upgrade() && before->version == written->version) return false;
 
     if (invocation.is_upgrade() ? rules_.rules >= Rules::kV1_2 : rules_.has_private_data) {
-      const auto good = JudgeCollections(invocation, *set);
+      const auto good = ValidateCollections(invocation, *set);
       if (!good || !*good) return good;
     } else if (set->writes.size() != 1) {
       return false;
@@ -129,7 +129,7 @@ class DeploymentJudge {
     return !policy.empty() && policies_.Signature(policy)->EvaluateSigners({&signers_.creator, 1}).has_value();
   }
 
-  Result<bool> JudgeCollections(const Invocation& invocation, const state::NamespaceSet& set) const {
+  Result<bool> ValidateCollections(const Invocation& invocation, const state::NamespaceSet& set) const {
     const std::string key = invocation.chaincode.chaincode_id().name() + "~collection";
     const bool has_second = set.writes.size() == 2;
     if (set.writes.size() > 2 || (has_second && set.writes[1].key != key)) return false;
@@ -187,13 +187,13 @@ class DeploymentJudge {
 
 }  // namespace
 
-Result<LegacyDeployment> JudgeDeployment(const Transaction& transaction, const TransactionSigners& signers,
+Result<LegacyDeployment> ValidateDeployment(const Transaction& transaction, const TransactionSigners& signers,
                                          DeploymentRules rules, const state::StateReader& state,
                                          PolicyResolver& policies) {
   const auto invocation = ReadInvocation(transaction.proposal, rules.has_private_data);
   if (!invocation) return LegacyDeployment{};
   GRAPEVINE_ASSIGN(const auto& allowed,
-                   DeploymentJudge(transaction, signers, rules, state, policies).Judge(*invocation));
+                   DeploymentValidator(transaction, signers, rules, state, policies).Validate(*invocation));
   if (!allowed || !invocation->is_upgrade() || invocation->chaincode.type() != kGolang) {
     return LegacyDeployment{allowed, {}};
   }

@@ -24,7 +24,7 @@ struct DeploymentRules {
 };
 
 // `state` is that before the block. Errors are those of reading; kInvalid: the protocol does not define the outcome.
-base::Result<LegacyDeployment> JudgeDeployment(const Transaction& transaction, const TransactionSigners& signers,
+base::Result<LegacyDeployment> ValidateDeployment(const Transaction& transaction, const TransactionSigners& signers,
                                                DeploymentRules rules, const state::StateReader& state,
                                                PolicyResolver& policies);
 

@@ -19,8 +19,8 @@ bool IsWritableByApplications(ByteView name) { return !IsSystemChaincode(name) |
 
 }  // namespace
 
-LegacyJudge::LegacyJudge(const PreparedBlock& block, const state::StateReader& state, ChaincodeDefinitions& definitions,
-                         PolicyResolver& policies, EndorsementJudge& endorsements)
+LegacyValidator::LegacyValidator(const PreparedBlock& block, const state::StateReader& state, ChaincodeDefinitions& definitions,
+                         PolicyResolver& policies, EndorsementValidator& endorsements)
     : block_(block),
       rules_(RulesOf(*block.config)),
       has_private_data_(rules_ >= Rules::kV1_2 ||
@@ -30,7 +30,7 @@ LegacyJudge::LegacyJudge(const PreparedBlock& block, const state::StateReader& s
       policies_(policies),
       endorsements_(endorsements) {}
 
-bool LegacyJudge::WritesTo(const state::NamespaceSet& set) const {
+bool LegacyValidator::WritesTo(const state::NamespaceSet& set) const {
   const bool metadata_counts = rules_ >= Rules::kV1_3;
   if (!set.writes.empty() || (metadata_counts && !set.metadata_writes.empty())) return true;
   return has_private_data_ && std::ranges::any_of(set.collections, [&](const state::CollectionSet& collection) {
@@ -38,28 +38,28 @@ bool LegacyJudge::WritesTo(const state::NamespaceSet& set) const {
          });
 }
 
-Result<Code> LegacyJudge::Judge(std::size_t transaction) {
-  const Transaction& judged = block_.block.transactions[transaction];
-  const ByteView invoked = judged.chaincode->name;
+Result<Code> LegacyValidator::Validate(std::size_t transaction) {
+  const Transaction& validated = block_.block.transactions[transaction];
+  const ByteView invoked = validated.chaincode->name;
   if (IsInternalChaincode(invoked)) return Code::kIllegalWriteSet;
-  if (IsSystemChaincode(invoked)) return JudgeSystemChaincode(transaction, invoked);
+  if (IsSystemChaincode(invoked)) return ValidateSystemChaincode(transaction, invoked);
 
   std::vector<ByteView> namespaces;
   if (rules_ >= Rules::kV1_2) namespaces.push_back(invoked);
-  for (const state::NamespaceSet& set : judged.results->namespaces) {
+  for (const state::NamespaceSet& set : validated.results->namespaces) {
     if (!WritesTo(set)) continue;
     if (!IsWritableByApplications(set.name)) return Code::kIllegalWriteSet;
     if (rules_ < Rules::kV1_2 || set.name != invoked) namespaces.push_back(set.name);
   }
   for (const ByteView name_space : namespaces) {
-    const auto code = JudgeNamespace(transaction, name_space);
+    const auto code = ValidateNamespace(transaction, name_space);
     if (!code || *code != Code::kValid) return code;
   }
   return Code::kValid;
 }
 
-Result<Code> LegacyJudge::JudgeNamespace(std::size_t transaction, ByteView name_space) {
-  if (IsSystemChaincode(name_space)) return JudgeSystemChaincode(transaction, name_space);
+Result<Code> LegacyValidator::ValidateNamespace(std::size_t transaction, ByteView name_space) {
+  if (IsSystemChaincode(name_space)) return ValidateSystemChaincode(transaction, name_space);
   GRAPEVINE_ASSIGN(const auto& definition, definitions_.Find(name_space));
   if (definition == nullptr || definition->plugin.empty() || definition->policy.empty()) {
     return Code::kInvalidOtherReason;
@@ -75,13 +75,13 @@ Result<Code> LegacyJudge::JudgeNamespace(std::size_t transaction, ByteView name_
   return may_write ? Code::kValid : Code::kEndorsementPolicyFailure;
 }
 
-Result<Code> LegacyJudge::JudgeSystemChaincode(std::size_t transaction, ByteView chaincode) {
+Result<Code> LegacyValidator::ValidateSystemChaincode(std::size_t transaction, ByteView chaincode) {
   ChaincodeDefinition no_collections;
   no_collections.is_legacy = true;
   GRAPEVINE_ASSIGN(const auto& may_write, endorsements_.MayWrite(transaction, chaincode, no_collections, AnyMember()));
   if (!may_write) return Code::kEndorsementPolicyFailure;
   if (chaincode != kLegacyNamespace) return Code::kValid;
-  auto deployment = JudgeDeployment(block_.block.transactions[transaction], block_.signers[transaction],
+  auto deployment = ValidateDeployment(block_.block.transactions[transaction], block_.signers[transaction],
                                     {rules_, has_private_data_}, state_, policies_);
   if (!deployment) return std::unexpected(deployment.error());
   if (!deployment->allowed) return Code::kEndorsementPolicyFailure;
@@ -89,13 +89,13 @@ Result<Code> LegacyJudge::JudgeSystemChaincode(std::size_t transaction, ByteView
   return Code::kValid;
 }
 
-msp::PolicyPtr LegacyJudge::AnyMember() {
+msp::PolicyPtr LegacyValidator::AnyMember() {
   std::vector<std::string> msp_ids;
   for (const auto& [msp_id, unused] : block_.config->application_organizations()) msp_ids.push_back(msp_id);
   return policies_.Members(1, msp_ids);
 }
 
-void LegacyJudge::MarkUpgradeConflicts(std::vector<Code>& codes) const {
+void LegacyValidator::MarkUpgradeConflicts(std::vector<Code>& codes) const {
   for (const auto& [unused, transactions] : upgrades_) {
     for (std::size_t i = 0; i + 1 < transactions.size(); ++i) codes[transactions[i]] = Code::kChaincodeVersionConflict;
   }

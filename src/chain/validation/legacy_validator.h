@@ -17,23 +17,23 @@
 
 namespace grapevine::validation {
 
-// Judges one block. The block and the other arguments must outlive it. One thread.
-class LegacyJudge {
+// Validates one block. The block and the other arguments must outlive it. One thread.
+class LegacyValidator {
  public:
-  LegacyJudge(const PreparedBlock& block, const state::StateReader& state, ChaincodeDefinitions& definitions,
-              PolicyResolver& policies, EndorsementJudge& endorsements);
+  LegacyValidator(const PreparedBlock& block, const state::StateReader& state, ChaincodeDefinitions& definitions,
+              PolicyResolver& policies, EndorsementValidator& endorsements);
 
-  // Judges a transaction whose form, creator and id are good. Call it in ascending order. Errors are those of
-  // EndorsementJudge.
-  base::Result<Code> Judge(std::size_t transaction);
+  // Validates a transaction whose form, creator and id are good. Call it in ascending order. Errors are those of
+  // EndorsementValidator.
+  base::Result<Code> Validate(std::size_t transaction);
 
-  // Call this once all are judged: a block that upgrades a chaincode allows neither a second upgrade nor invocations.
+  // Call this once all are validated: a block that upgrades a chaincode allows neither a second upgrade nor invocations.
   void MarkUpgradeConflicts(std::vector<Code>& codes) const;
 
  private:
   bool WritesTo(const state::NamespaceSet& set) const;
-  base::Result<Code> JudgeSystemChaincode(std::size_t transaction, base::ByteView chaincode);
-  base::Result<Code> JudgeNamespace(std::size_t transaction, base::ByteView name_space);
+  base::Result<Code> ValidateSystemChaincode(std::size_t transaction, base::ByteView chaincode);
+  base::Result<Code> ValidateNamespace(std::size_t transaction, base::ByteView name_space);
   msp::PolicyPtr AnyMember();
 
   const PreparedBlock& block_;
@@ -42,7 +42,7 @@ class LegacyJudge {
   const state::StateReader& state_;
   ChaincodeDefinitions& definitions_;
   PolicyResolver& policies_;
-  EndorsementJudge& endorsements_;
+  EndorsementValidator& endorsements_;
   std::map<std::string, std::vector<std::size_t>, std::less<>> upgrades_;  // by chaincode, ascending
 };
 

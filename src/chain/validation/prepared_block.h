@@ -24,7 +24,7 @@ struct PreparedBlock {
 
   // Parses a serialised common.Block; its signatures are still to be checked.
   static base::Result<PreparedBlock> Parse(const msp::Block& block, msp::ChannelConfigPtr config);
-  // Parses a block for ChainJudge::Replay, and checks nothing. The result has neither a configuration nor signers.
+  // Parses a block for ChainValidator::Replay, and checks nothing. The result has neither a configuration nor signers.
   static base::Result<PreparedBlock> ParseValidated(const msp::Block& block);
 
   // Checks the signatures of the transactions from `begin` up to `end`. Threads may share a block, each with a checker

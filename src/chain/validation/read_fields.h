@@ -1,5 +1,5 @@
 // Messages that clients write, taken apart in place and exactly as Go's protobuf library does: another library that
-// refuses one encoding more would judge a transaction differently.
+// refuses one encoding more would validate a transaction differently.
 #pragma once
 
 #include "base/bytes.h"

@@ -15,9 +15,9 @@ WorkQueue::LaneIndex WorkQueue::LaneOf(WorkKind kind) {
       return kVerifying;
     case WorkKind::kBlock:
       return kBlocks;
-    case WorkKind::kJudge:
+    case WorkKind::kValidate:
     case WorkKind::kCatchUp:
-      return kJudging;
+      return kValidating;
     case WorkKind::kDisk:
       return kDisk;
     case WorkKind::kResolve:
@@ -62,7 +62,7 @@ bool WorkQueue::HasRoom(LaneIndex index) const {
   if (index == kQueries) return running < MaxQueryJobs(cores_);
   if (index == kNames) return running < kMaxLookUps;
   if (index == kHandshakes) return running < cores_;
-  if (index == kJudging) return running <= cores_;
+  if (index == kValidating) return running <= cores_;
   return lanes_[kSigning].running + lanes_[kVerifying].running + lanes_[kBlocks].running < cores_;
 }
 

@@ -40,7 +40,7 @@ struct BlockView {
   crypto::Digest DataHash() const;
 };
 
-// Decodes a serialised common.Block; presence of its parts is judged by the rules that need them.
+// Decodes a serialised common.Block; presence of its parts is checked by the rules that need them.
 base::Result<BlockView> ParseBlock(base::ByteView serialized);
 
 // A serialised common.Block on its way, taken apart once, when it comes in. Any bytes make a block, which may be

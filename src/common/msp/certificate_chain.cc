@@ -183,7 +183,7 @@ bool LooksLikeHostName(std::string_view name) {
   return true;
 }
 
-// Certificates from before alternative names: an authority with name constraints cannot judge a host in the common
+// Certificates from before alternative names: an authority with name constraints cannot check a host in the common
 // name.
 Result<void> CheckLegacyName(const CertificateChain& chain) {
   const Certificate& leaf = *chain.front();

@@ -18,7 +18,7 @@ Result<IdentityPtr> IfValid(IdentityPtr identity) {
 
 }  // namespace
 
-IdentityVerdict JudgeIdentity(const Deserializers& deserializers, base::ByteView bytes) {
+IdentityVerdict ValidateIdentity(const Deserializers& deserializers, base::ByteView bytes) {
   const auto serialized = ParseRemoteIdentity(bytes);
   if (!serialized) return {"", std::unexpected(serialized.error()), ""};
 

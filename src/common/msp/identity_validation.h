@@ -25,6 +25,6 @@ struct IdentityVerdict {
   std::string channel;                 // the channel that validated it; empty: the local MSP
 };
 
-IdentityVerdict JudgeIdentity(const Deserializers& deserializers, base::ByteView serialized);
+IdentityVerdict ValidateIdentity(const Deserializers& deserializers, base::ByteView serialized);
 
 }  // namespace grapevine::msp

@@ -37,7 +37,7 @@ using VerdictPtr = std::shared_ptr<const IdentityVerdict>;
 using VerdictCache = base::LruCache<VerdictKey, VerdictPtr>;
 
 // Digests of good identities by where those lie in memory, which an entry keeps so: identities that the mapper holds
-// are judged with every message, and hashing one takes microseconds.
+// are validated with every message, and hashing one takes microseconds.
 class IdentityDigests {
  public:
   explicit IdentityDigests(std::size_t capacity) : capacity_(capacity) {}
@@ -119,7 +119,7 @@ struct MspMessageCrypto::State {
   bool Overloaded() const { return verdict_jobs.size() + signature_jobs.size() >= config.max_pending_jobs; }
 
   // The verdict on an identity, from the cache or by a worker. `consumer` may run within this call.
-  void Judge(const base::Bytes& identity, VerdictJobs::Consumer consumer);
+  void Validate(const base::Bytes& identity, VerdictJobs::Consumer consumer);
   // What the manager of one channel makes of an identity; Readers ask for no more than that it deserialises.
   void Deserialize(const std::string& channel, const base::Bytes& identity, VerdictJobs::Consumer consumer);
   template <typename Job>
@@ -128,15 +128,15 @@ struct MspMessageCrypto::State {
   void CheckSignature(const IdentityPtr& identity, base::Bytes signature, base::Bytes message,
                       SignatureJobs::Consumer consumer);
 
-  // Verifies a signature by an identity of the channel: `judge(config, signer, verified)` says what that means.
-  template <typename Judgement>
-  base::Handle JudgeSigner(const std::string& channel, const base::Bytes& identity, base::Bytes signature,
-                           base::Bytes message, Done<void> done, Judgement judge);
+  // Verifies a signature by an identity of the channel: `decide(config, signer, verified)` says what that means.
+  template <typename Decide>
+  base::Handle ValidateSigner(const std::string& channel, const base::Bytes& identity, base::Bytes signature,
+                           base::Bytes message, Done<void> done, Decide decide);
 
-  // Verifies a block under the configuration of now: `judge(config, signers)` runs on a worker. Signers of blocks that
+  // Verifies a block under the configuration of now: `decide(config, signers)` runs on a worker. Signers of blocks that
   // hold are remembered.
-  template <typename Judgement>
-  base::Handle JudgeBlock(const std::string& channel, Done<void> done, Judgement judge);
+  template <typename Decide>
+  base::Handle ValidateBlock(const std::string& channel, Done<void> done, Decide decide);
 
   // The answer comes as an event of its own, wherever the result was found.
   template <typename T>
@@ -191,9 +191,9 @@ void MspMessageCrypto::State::FindVerdict(const std::string& channel, const base
                      });
 }
 
-void MspMessageCrypto::State::Judge(const base::Bytes& identity, VerdictJobs::Consumer consumer) {
+void MspMessageCrypto::State::Validate(const base::Bytes& identity, VerdictJobs::Consumer consumer) {
   FindVerdict("", identity, std::move(consumer), [msps = deserializers, identity]() -> VerdictPtr {
-    return std::make_shared<const IdentityVerdict>(JudgeIdentity(*msps, identity));
+    return std::make_shared<const IdentityVerdict>(ValidateIdentity(*msps, identity));
   });
 }
 
@@ -262,7 +262,7 @@ Result<wire::PkiId> MspMessageCrypto::PkiIdOf(base::ByteView identity) const { r
 
 base::Handle MspMessageCrypto::Validate(base::Bytes identity, Done<IdentityInfo> done) {
   const auto operation = std::make_shared<Done<IdentityInfo>>(std::move(done));
-  state_->Judge(identity, [state = state_.get(), operation](const VerdictPtr& verdict) {
+  state_->Validate(identity, [state = state_.get(), operation](const VerdictPtr& verdict) {
     const auto& identity_result = verdict->identity;
     if (!identity_result) return state->Finish<IdentityInfo>(operation, std::unexpected(identity_result.error()));
     state->Finish<IdentityInfo>(operation, IdentityInfo{(*identity_result)->msp_id(), (*identity_result)->not_after()});
@@ -272,7 +272,7 @@ base::Handle MspMessageCrypto::Validate(base::Bytes identity, Done<IdentityInfo>
 
 base::Handle MspMessageCrypto::OrganizationOf(base::Bytes identity, Done<std::string> done) {
   const auto operation = std::make_shared<Done<std::string>>(std::move(done));
-  state_->Judge(identity, [state = state_.get(), operation](const VerdictPtr& verdict) {
+  state_->Validate(identity, [state = state_.get(), operation](const VerdictPtr& verdict) {
     const bool busy = !verdict->identity && verdict->identity.error().code == ErrorCode::kExhausted;
     if (busy) return state->Finish<std::string>(operation, std::unexpected(verdict->identity.error()));
     state->Finish<std::string>(operation, verdict->organization);
@@ -283,7 +283,7 @@ base::Handle MspMessageCrypto::OrganizationOf(base::Bytes identity, Done<std::st
 base::Handle MspMessageCrypto::Verify(base::Bytes identity, base::Bytes signature, base::Bytes message,
                                       Done<void> done) {
   const auto operation = std::make_shared<Done<void>>(std::move(done));
-  state_->Judge(identity, [state = state_.get(), operation, msps = state_->deserializers,
+  state_->Validate(identity, [state = state_.get(), operation, msps = state_->deserializers,
                            signature = std::move(signature), message = std::move(message)](const VerdictPtr& verdict) {
     if (!verdict->identity) return state->Finish<void>(operation, std::unexpected(verdict->identity.error()));
     state->CheckSignature(*verdict->identity, signature, message,
@@ -296,10 +296,10 @@ base::Handle MspMessageCrypto::Verify(base::Bytes identity, base::Bytes signatur
   return CancelOf(operation);
 }
 
-template <typename Judgement>
-base::Handle MspMessageCrypto::State::JudgeSigner(const std::string& channel, const base::Bytes& identity,
+template <typename Decide>
+base::Handle MspMessageCrypto::State::ValidateSigner(const std::string& channel, const base::Bytes& identity,
                                                   base::Bytes signature, base::Bytes message, Done<void> done,
-                                                  Judgement judge) {
+                                                  Decide decide) {
   const auto operation = std::make_shared<Done<void>>(std::move(done));
   const auto joined = deserializers->channels.find(channel);
   if (identity.empty()) {
@@ -309,14 +309,14 @@ base::Handle MspMessageCrypto::State::JudgeSigner(const std::string& channel, co
   } else {
     Deserialize(channel, identity,
                 [this, operation, in_force = joined->second, signature = std::move(signature),
-                 message = std::move(message), judge = std::move(judge)](const VerdictPtr& verdict) {
+                 message = std::move(message), decide = std::move(decide)](const VerdictPtr& verdict) {
                   if (!verdict->identity) {
                     const Result<void> unknown = std::unexpected(verdict->identity.error());
-                    return Finish<void>(operation, judge(in_force, nullptr, unknown));
+                    return Finish<void>(operation, decide(in_force, nullptr, unknown));
                   }
                   CheckSignature(*verdict->identity, signature, message,
-                                 [this, operation, in_force, verdict, judge](const Result<void>& verified) {
-                                   Finish<void>(operation, judge(in_force, *verdict->identity, verified));
+                                 [this, operation, in_force, verdict, decide](const Result<void>& verified) {
+                                   Finish<void>(operation, decide(in_force, *verdict->identity, verified));
                                  });
                 });
   }
@@ -325,14 +325,14 @@ base::Handle MspMessageCrypto::State::JudgeSigner(const std::string& channel, co
 
 base::Handle MspMessageCrypto::VerifyByChannel(std::string channel, base::Bytes identity, base::Bytes signature,
                                                base::Bytes message, Done<void> done) {
-  return state_->JudgeSigner(channel, identity, std::move(signature), std::move(message), std::move(done),
+  return state_->ValidateSigner(channel, identity, std::move(signature), std::move(message), std::move(done),
                              [](const ChannelConfigPtr& config, const IdentityPtr& signer,
                                 const Result<void>& verified) { return EvaluateReaders(*config, signer, verified); });
 }
 
 base::Handle MspMessageCrypto::VerifyByPolicy(std::string channel, base::Bytes policy, base::Bytes identity,
                                               base::Bytes signature, base::Bytes message, Done<void> done) {
-  return state_->JudgeSigner(
+  return state_->ValidateSigner(
       channel, identity, std::move(signature), std::move(message), std::move(done),
       [policy = std::move(policy)](const ChannelConfigPtr& config, const IdentityPtr& signer,
                                    const Result<void>& verified) -> Result<void> {
@@ -352,8 +352,8 @@ base::Handle MspMessageCrypto::Sign(base::Bytes message, Done<base::Bytes> done)
       std::move(done));
 }
 
-template <typename Judgement>
-base::Handle MspMessageCrypto::State::JudgeBlock(const std::string& channel, Done<void> done, Judgement judge) {
+template <typename Decide>
+base::Handle MspMessageCrypto::State::ValidateBlock(const std::string& channel, Done<void> done, Decide decide) {
   const auto joined = deserializers->channels.find(channel);
   if (joined == deserializers->channels.end()) {
     const auto operation = std::make_shared<Done<void>>(std::move(done));
@@ -362,18 +362,18 @@ base::Handle MspMessageCrypto::State::JudgeBlock(const std::string& channel, Don
   }
   return environment.workers.Run(
       base::WorkKind::kBlock,
-      [config = joined->second, signers = (*block_signers)[channel], judge = std::move(judge)]() mutable {
-        auto verdict = judge(*config, signers);
+      [config = joined->second, signers = (*block_signers)[channel], decide = std::move(decide)]() mutable {
+        auto verdict = decide(*config, signers);
         return std::pair(std::move(verdict), std::move(signers));
       },
-      [known = block_signers, channel, done = std::move(done)](std::pair<Result<void>, BlockSigners> judged) mutable {
-        if (judged.first) (*known)[channel] = std::move(judged.second);
-        done(std::move(judged.first));
+      [known = block_signers, channel, done = std::move(done)](std::pair<Result<void>, BlockSigners> validated) mutable {
+        if (validated.first) (*known)[channel] = std::move(validated.second);
+        done(std::move(validated.first));
       });
 }
 
 base::Handle MspMessageCrypto::VerifyBlock(std::string channel, std::uint64_t number, Block block, Done<void> done) {
-  return state_->JudgeBlock(channel, std::move(done),
+  return state_->ValidateBlock(channel, std::move(done),
                             [number, block = std::move(block)](const ChannelConfig& config, BlockSigners& signers) {
                               if (!block.view()) return Result<void>(std::unexpected(block.view().error()));
                               return msp::VerifyBlock(config, number, *block.view(), block.DataHash(), signers);
@@ -381,7 +381,7 @@ base::Handle MspMessageCrypto::VerifyBlock(std::string channel, std::uint64_t nu
 }
 
 base::Handle MspMessageCrypto::VerifyBlockAttestation(std::string channel, base::Bytes block, Done<void> done) {
-  return state_->JudgeBlock(channel, std::move(done),
+  return state_->ValidateBlock(channel, std::move(done),
                             [block = std::move(block)](const ChannelConfig& config, BlockSigners& signers) {
                               return msp::VerifyBlockAttestation(config, block, signers);
                             });

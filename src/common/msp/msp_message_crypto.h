@@ -13,7 +13,7 @@
 namespace grapevine::msp {
 
 struct MspMessageCryptoConfig {
-  // Identities whose parsed and judged form is kept; all are forgotten when a channel configuration changes.
+  // Identities whose parsed and validated form is kept; all are forgotten when a channel configuration changes.
   std::size_t max_cached_identities = 5000;
   // Verdicts on signatures that are kept; these depend on the key only and survive configurations.
   std::size_t max_cached_signatures = 5000;  // some 140 bytes each; duplicates come within seconds

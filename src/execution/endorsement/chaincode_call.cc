@@ -26,7 +26,7 @@ namespace {
 std::optional<CollectionChange> FindMissedChange(const EndorserContext& context, const Scope& scope,
                                                  const std::string& chaincode) {
   const std::string& name = scope.config->channel_id();
-  const follower::ChannelView* const channel = context.channels.Find(name);
+  const committer::ChannelView* const channel = context.channels.Find(name);
   const std::uint64_t height = scope.simulation->state().height();
   if (channel == nullptr) return std::nullopt;
   if (channel->collections_height(chaincode) > height) return CollectionChange{name, chaincode};
@@ -60,7 +60,7 @@ void ChaincodeCall::Start(const std::string& request) {
 
 // Nothing of what happens there becomes part of the transaction.
 void ChaincodeCall::OpenChannel(const std::string& name) {
-  follower::ChannelView* const channel = context_.channels.Find(name);
+  committer::ChannelView* const channel = context_.channels.Find(name);
   if (channel == nullptr) {
     return respond_(Fail(ErrorCode::kNotFound, "Failed to get policy manager for channel [{}]", name));
   }
@@ -69,7 +69,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
   const std::uint64_t collections_height = channel->collections_height({});
   pending_ = channel->OpenState(
       [opened, config, proposal = proposal_,
-       &workers = context_.environment.workers](Result<std::shared_ptr<const follower::JudgedState>> state) {
+       &workers = context_.environment.workers](Result<std::shared_ptr<const committer::StateView>> state) {
         if (!state) {
           *opened = std::unexpected(state.error());
           return;
@@ -84,7 +84,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
           return respond_(std::unexpected(opened->error()));
         }
         // A configuration block that came during the wait may have revoked the client.
-        const follower::ChannelView* const now = context_.channels.Find(name);
+        const committer::ChannelView* const now = context_.channels.Find(name);
         if (now == nullptr || now->config()->sequence() != config->sequence()) return OpenChannel(name);
         (**opened)->caller = scope_;
         (**opened)->collections_height = collections_height;

@@ -39,7 +39,7 @@ std::shared_ptr<const PackageIndexes> Endorser::FindIndexes(const std::string& c
 
 // Ends the proposals of each channel that closes.
 base::Handle Endorser::WatchChannels() {
-  return context_->channels.closed.Add([this](const std::string& channel, const follower::ChannelView&) {
+  return context_->channels.closed.Add([this](const std::string& channel, const committer::ChannelView&) {
     context_->values.Forget(channel);
     for (const auto& [id, run] : runs_) {
       if (run->Concerns(channel)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");

@@ -61,7 +61,7 @@ struct EndorserParts {
   chaincode::Chaincodes& chaincodes;
   chaincode::InstalledPackages& packages;
   PrivateSetSink& private_sets;
-  follower::ChannelViews& channels;
+  committer::ChannelViews& channels;
   // These workers make signatures that take long, such as those of an HSM. If it is null, the job that finishes the
   // simulation also signs.
   base::Workers* signing_workers = nullptr;
@@ -75,7 +75,7 @@ struct QueryParts {
   msp::MspPtr msp;                   // the peer's local MSP
   base::Bytes identity;              // the peer's serialised identity
   msp::MessageCrypto& crypto;        // signs; borrowed
-  follower::ChannelViews& channels;  // borrowed
+  committer::ChannelViews& channels;  // borrowed
 };
 
 // Handles all proposals of a peer. Its owner registers system chaincodes with AddSystemChaincode, and passes each

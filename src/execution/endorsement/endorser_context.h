@@ -56,10 +56,10 @@ struct EndorserContext {
   base::Environment environment;
   Parts parts;
   EndorserConfig config;
-  follower::ChannelViews& channels;
+  committer::ChannelViews& channels;
   EndorserMetrics metrics{environment.metrics};
   // Endorsements change these, and only read the rest.
-  follower::PerChannel<follower::ChannelView, ChannelCaches> caches{
+  committer::PerChannel<committer::ChannelView, ChannelCaches> caches{
       channels, [](const auto&, const auto&) { return std::make_unique<ChannelCaches>(); }, nullptr};
   mutable KnownIndexes indexes{};
   mutable ValueCache values{config.database == state::StateDatabase::kCouchDb ? config.cache_bytes : 0};
@@ -97,7 +97,7 @@ struct Scope {
   std::string unavailable;            // why the proposal gets UNAVAILABLE; empty if it does not
   std::weak_ptr<AdmittedCall> call;   // empty without admission control, and in the scope of a called chaincode
   std::uint64_t collections_height =
-      0;  // follower::ChannelView::collections_height of all chaincodes when the scope began
+      0;  // committer::ChannelView::collections_height of all chaincodes when the scope began
   std::optional<CollectionChange> missed_change;  // The proposal must be executed again after this change.
   std::optional<base::Error> short_query;  // The proposal fails with this error, even if its chaincode ignores it.
   bool lacks_memory = false;               // Writes or reads were not kept, so the execution must be discarded.

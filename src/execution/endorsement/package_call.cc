@@ -77,10 +77,10 @@ void PackageCall::FindReferences() {
   }
   const std::string name = std::move(channels_.back());
   channels_.pop_back();
-  follower::ChannelView& channel = *context_.channels.Find(name);
+  committer::ChannelView& channel = *context_.channels.Find(name);
   using Invocable = Result<std::map<std::string, InvocableChaincode>>;
   const auto list = [config = channel.config(), organization = context_.parts.msp->id(),
-                     packages = context_.installed()](const follower::JudgedState& state) -> Invocable {
+                     packages = context_.installed()](const committer::StateView& state) -> Invocable {
     return ListInvocable(state, *config, organization, *packages);
   };
   const auto listed = [this, name](Invocable invocable) {
@@ -97,7 +97,7 @@ void PackageCall::FindReferences() {
   }
   const auto invocable = std::make_shared<Invocable>();
   pending_ = channel.OpenState(
-      [invocable, list](Result<std::shared_ptr<const follower::JudgedState>> state) {
+      [invocable, list](Result<std::shared_ptr<const committer::StateView>> state) {
         *invocable = state ? list(**state) : std::unexpected(state.error());
       },
       [invocable, listed] { listed(std::move(*invocable)); });

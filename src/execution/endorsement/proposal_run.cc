@@ -141,10 +141,10 @@ void ProposalRun::Check(const ProposalTarget& target) {
   GRAPEVINE_INVARIANT(invocation_ == nullptr && scope_ == nullptr);
   proposal_ = nullptr;
   config_ = nullptr;
-  judged_ = context_.channels.Find(channel_);
+  view_ = context_.channels.Find(channel_);
   caches_ = context_.caches.Find(channel_);
-  if (judged_ != nullptr) {
-    config_ = judged_->config();
+  if (view_ != nullptr) {
+    config_ = view_->config();
     if (config_ == nullptr)
       return Abort(StatusCode::kUnavailable, "the world state is being rebuilt: ask another peer");
   }
@@ -216,15 +216,15 @@ void ProposalRun::Checked(CheckedProposal proposal) {
 // change of them only when it touches a collection, unless the state cannot serve any call yet.
 void ProposalRun::AwaitCollections(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
   if (IsSystemChaincode(chaincode)) return OpenState(chaincode, std::move(check));
-  const std::uint64_t needed = judged_->collections_height(chaincode);
-  const bool waits = needed > judged_->height() && judged_->is_rebuilding();
+  const std::uint64_t needed = view_->collections_height(chaincode);
+  const bool waits = needed > view_->height() && view_->is_rebuilding();
   own_collections_height_ = waits ? 0 : needed;
-  any_collections_height_ = judged_->collections_height({});
+  any_collections_height_ = view_->collections_height({});
   if (!waits) return OpenState(chaincode, std::move(check));
   auto reached = [this, chaincode, check = std::move(check)](const Result<void>& outcome) mutable {
     outcome ? OpenState(chaincode, std::move(check)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
-  pending_ = judged_->RequireHeight(needed, std::move(reached)).value_or(base::Handle());
+  pending_ = view_->RequireHeight(needed, std::move(reached)).value_or(base::Handle());
 }
 
 void ProposalRun::OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
@@ -236,7 +236,7 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
   if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace) {
     return LookUpId(found, std::move(check));
   }
-  UseState use = [found, check = std::move(check)](Result<std::shared_ptr<const follower::JudgedState>> state) mutable {
+  UseState use = [found, check = std::move(check)](Result<std::shared_ptr<const committer::StateView>> state) mutable {
     if (!state) {
       found->readable = std::unexpected(state.error());
       return;
@@ -245,22 +245,22 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
     if (found->proposal) LookUpIn(std::move(*state), *found);
   };
   // An evaluation waits for no further block, so that other clients' large blocks do not delay it.
-  if (is_evaluation_ && !IsSystemChaincode(chaincode) && judged_->answers_while_behind()) {
-    pending_ = judged_->ReadState(
-        [use = std::move(use)](const follower::JudgedState& state) mutable {
+  if (is_evaluation_ && !IsSystemChaincode(chaincode) && view_->answers_while_behind()) {
+    pending_ = view_->ReadState(
+        [use = std::move(use)](const committer::StateView& state) mutable {
           use(state.Freeze());
           return true;
         },
         [this, found](bool) { LookedUp(std::move(*found)); });
     return;
   }
-  pending_ = judged_->OpenState(std::move(use), [this, found] { LookedUp(std::move(*found)); });
+  pending_ = view_->OpenState(std::move(use), [this, found] { LookedUp(std::move(*found)); });
 }
 
 // What is not simulated neither waits for the newest block nor freezes the state.
 void ProposalRun::LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_function<CheckedProposal()> check) {
-  pending_ = judged_->ReadState(
-      [found, check = std::move(check)](const follower::JudgedState& state) mutable {
+  pending_ = view_->ReadState(
+      [found, check = std::move(check)](const committer::StateView& state) mutable {
         found->proposal = check();
         return found->proposal && IsNew(state, *found);
       },
@@ -268,14 +268,14 @@ void ProposalRun::LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_
 }
 
 // An endorsed proposal can be submitted as a transaction: its id must not be taken.
-bool ProposalRun::IsNew(const follower::JudgedState& state, LookUp& found) {
+bool ProposalRun::IsNew(const committer::StateView& state, LookUp& found) {
   const auto is_taken = state.HasTransaction((*found.proposal)->transaction_id);
   if (!is_taken) found.readable = std::unexpected(is_taken.error());
   found.is_duplicate = is_taken.value_or(false);
   return is_taken && !*is_taken;
 }
 
-void ProposalRun::LookUpIn(std::shared_ptr<const follower::JudgedState> state, LookUp& found) {
+void ProposalRun::LookUpIn(std::shared_ptr<const committer::StateView> state, LookUp& found) {
   const Proposal& proposal = **found.proposal;
   found.simulation = std::make_shared<Simulation>(std::move(state), proposal.transaction_id);
   if (found.is_evaluation) found.simulation->IgnoreReads();
@@ -298,7 +298,7 @@ Result<InvocableChaincode> ProposalRun::FindChaincode(const std::string& name, c
 
 void ProposalRun::LookedUp(LookUp found) {
   // A configuration block that came meanwhile may have revoked the client, and the state may already be newer.
-  if (const msp::ChannelConfigPtr now = judged_->config(); now == nullptr || now->sequence() != config_->sequence()) {
+  if (const msp::ChannelConfigPtr now = view_->config(); now == nullptr || now->sequence() != config_->sequence()) {
     return Check(TargetOf(signed_proposal_));
   }
   if (!found.readable) return Refuse(StatusCode::kUnavailable, found.readable.error().message);
@@ -448,7 +448,7 @@ void ProposalRun::Ended(Result<Message> message) {
   if (scope_->missed_change) {
     if (message && IsAwaited() && !has_awaited_change_)
       return ExecuteAgainAfter(*std::exchange(scope_->missed_change, {}));
-    return Refuse(StatusCode::kUnavailable, judged_->NotCurrent().message);
+    return Refuse(StatusCode::kUnavailable, view_->NotCurrent().message);
   }
   if (!message) {
     return FailSimulation(
@@ -503,7 +503,7 @@ void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
   const auto reached = [this](const Result<void>& outcome) {
     outcome ? Check(TargetOf(signed_proposal_)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
-  follower::ChannelView* const channel = context_.channels.Find(change.channel);
+  committer::ChannelView* const channel = context_.channels.Find(change.channel);
   auto waiting = channel != nullptr ? channel->RequireHeight(channel->collections_height(change.chaincode), reached)
                                     : std::nullopt;
   if (!waiting) return reached({});

@@ -42,7 +42,7 @@ class ProposalRun {
 
  private:
   using CheckedProposal = std::expected<std::shared_ptr<const Proposal>, Refusal>;
-  using UseState = follower::ChannelView::UseState;
+  using UseState = committer::ChannelView::UseState;
 
   // What an endorsement says, and what its transaction needs.
   struct Endorsement {
@@ -78,8 +78,8 @@ class ProposalRun {
   void AwaitCollections(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
   void LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_function<CheckedProposal()> check);
   // These run on a worker.
-  static bool IsNew(const follower::JudgedState& state, LookUp& found);
-  static void LookUpIn(std::shared_ptr<const follower::JudgedState> state, LookUp& found);
+  static bool IsNew(const committer::StateView& state, LookUp& found);
+  static void LookUpIn(std::shared_ptr<const committer::StateView> state, LookUp& found);
   static base::Result<InvocableChaincode> FindChaincode(const std::string& name, const LookUp& found);
   void LookedUp(LookUp found);
   void Invoke();
@@ -125,12 +125,12 @@ class ProposalRun {
   bool is_evaluation_ = false;  // Only the response is needed.
   bool is_successful_ = false;
   bool has_awaited_change_ = false;  // The chaincode runs for the second time.
-  // These are follower::ChannelView::collections_height before the state was opened.
+  // These are committer::ChannelView::collections_height before the state was opened.
   std::uint64_t own_collections_height_ = 0;
   std::uint64_t any_collections_height_ = 0;
 
   std::string channel_;                      // the channel that it names
-  follower::ChannelView* judged_ = nullptr;  // that channel; null if it is not served
+  committer::ChannelView* view_ = nullptr;  // that channel; null if it is not served
   ChannelCaches* caches_ = nullptr;          // null in the same case
   msp::ChannelConfigPtr config_;             // that channel's configuration
   msp::IdentityPtr known_;                   // the creator, if its earlier proposals were valid

@@ -41,29 +41,29 @@ constexpr int kMaxChangesOfIndex = 2;
 
 // The state must outlive it. If it has no cursor, the query scans.
 struct QuerySource {
-  std::optional<follower::IndexCursor> index{};
-  std::shared_ptr<follower::PrivateCursor> collection{};
+  std::optional<committer::IndexCursor> index{};
+  std::shared_ptr<committer::PrivateCursor> collection{};
   bool reads_fields = false;  // The cursor reads an index of fields, and not a collection's keys.
   std::optional<query::StandIn> stand_in{};
 };
 
 // The result has no cursor if the index is not complete.
-Result<QuerySource> OpenIndexRange(const follower::JudgedState& state, const RichQuery& query,
+Result<QuerySource> OpenIndexRange(const committer::StateView& state, const RichQuery& query,
                                    const query::IndexRange& range) {
   QuerySource source;
   if (!query.collection.empty()) {
     GRAPEVINE_ASSIGN(source.collection, state.OpenPrivate(query.chaincode, query.collection, range));
   } else if (!range.columns.empty()) {
-    GRAPEVINE_ASSIGN(source.index, follower::IndexCursor::Open(state, query.chaincode, range));
+    GRAPEVINE_ASSIGN(source.index, committer::IndexCursor::Open(state, query.chaincode, range));
   }
   source.reads_fields = !range.columns.empty() && (source.index || source.collection);
   return source;
 }
 
-Result<QuerySource> OpenStandIn(const follower::JudgedState& state, const RichQuery& query, const query::Find& find,
+Result<QuerySource> OpenStandIn(const committer::StateView& state, const RichQuery& query, const query::Find& find,
                                 const QuerySource& keys, std::size_t max_rows) {
   Result<std::vector<std::vector<std::string>>> stored;
-  if (query.collection.empty()) stored = follower::IndexCursor::ListIndexes(state, query.chaincode);
+  if (query.collection.empty()) stored = committer::IndexCursor::ListIndexes(state, query.chaincode);
   if (keys.collection != nullptr) stored = keys.collection->ListIndexes();
   if (!stored) return std::unexpected(stored.error());
   // If the package's indexes do not serve the query, only one of another package stands in.
@@ -84,7 +84,7 @@ Result<QuerySource> OpenStandIn(const follower::JudgedState& state, const RichQu
 
 // Opens what a rich query reads: its own index, another one that stands in for it, or the keys.
 // `keys` is the range without columns that a scan would read. It blocks on the disk, and fails if the stores do.
-Result<QuerySource> OpenQuerySource(const follower::JudgedState& state, const RichQuery& query, const query::Find& find,
+Result<QuerySource> OpenQuerySource(const committer::StateView& state, const RichQuery& query, const query::Find& find,
                                     const query::IndexRange& keys, std::size_t max_rows) {
   const auto open_own = [&]() -> Result<QuerySource> {
     return find.index_range() ? OpenIndexRange(state, query, *find.index_range()) : QuerySource();
@@ -212,7 +212,7 @@ class RichRows final : public RowSource {
   }
 
   Result<void> Scan(const Visit& visit) const {
-    const follower::JudgedState& state = simulation_.state();
+    const committer::StateView& state = simulation_.state();
     if (!query_.collection.empty()) {
       return state.ScanPrivate(query_.chaincode, query_.collection, next_, end_,
                                [&](ByteView key, ByteView value) { return visit(key, value, {}, {}); });
@@ -387,7 +387,7 @@ class RichRows final : public RowSource {
   }
 
   Result<Row> ReadPrivate(const Ranked& row) const {
-    const follower::JudgedState& state = simulation_.state();
+    const committer::StateView& state = simulation_.state();
     GRAPEVINE_ASSIGN(auto&& held, state.ReadPrivate(query_.chaincode, query_.collection, row.id));
     std::string value = held ? std::move(held->value) : std::string();
     // Only a scan passes over the values of invalid transactions when the newest value is missing.

@@ -32,7 +32,7 @@ struct SimulationResults {
 // errors reach chaincodes and are those of Fabric's peers.
 class Simulation {
  public:
-  Simulation(std::shared_ptr<const follower::JudgedState> state, std::string transaction_id)
+  Simulation(std::shared_ptr<const committer::StateView> state, std::string transaction_id)
       : state_(std::move(state)), transaction_id_(std::move(transaction_id)) {}
 
   // Stops recording reads, for a transaction that is only evaluated. What Finish returns must not be signed then.
@@ -41,7 +41,7 @@ class Simulation {
   bool has_writes() const { return !written_.empty(); }
 
   // Gives access to the state without recording the reads.
-  const follower::JudgedState& state() const { return *state_; }
+  const committer::StateView& state() const { return *state_; }
 
   // Nothing if the key does not exist.
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key);
@@ -84,7 +84,7 @@ class Simulation {
   base::Result<void> BeginWrite(base::ByteView name_space, base::ByteView collection, base::ByteView key);
   base::Result<protos::ChaincodeInterest> Interest(const std::vector<std::string>& namespaces) const;
 
-  std::shared_ptr<const follower::JudgedState> state_;
+  std::shared_ptr<const committer::StateView> state_;
   const std::string transaction_id_;
   ReadWriteSetBuilder sets_;
   std::map<std::tuple<std::string, std::string>, KeyLog, std::less<>> written_;  // by namespace and collection

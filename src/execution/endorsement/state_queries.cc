@@ -134,7 +134,7 @@ class PublicRange final : public RowSource {
     return {};
   }
 
-  const follower::JudgedState& state_;
+  const committer::StateView& state_;
   const StateDatabase database_;
   const std::size_t max_rows_at_once_;
   RangeRecord* const record_;  // null if reads are not recorded
@@ -150,7 +150,7 @@ class PublicRange final : public RowSource {
 
 class PrivateRange final : public RowSource {
  public:
-  PrivateRange(const follower::JudgedState& state, StateDatabase database, std::string chaincode,
+  PrivateRange(const committer::StateView& state, StateDatabase database, std::string chaincode,
                std::string collection, std::string start, std::string end, std::size_t max)
       : state_(state),
         database_(database),
@@ -203,7 +203,7 @@ class PrivateRange final : public RowSource {
     return rows_.emplace_back(row.Take()).size();
   }
 
-  const follower::JudgedState& state_;
+  const committer::StateView& state_;
   const StateDatabase database_;
   const std::string chaincode_;
   const std::string collection_;
@@ -211,7 +211,7 @@ class PrivateRange final : public RowSource {
   const std::string end_;
   const std::size_t max_;
   bool is_opened_ = false;
-  std::shared_ptr<follower::PrivateCursor> index_;  // null: the collection is scanned
+  std::shared_ptr<committer::PrivateCursor> index_;  // null: the collection is scanned
   query::Effort part_{kStepsOfRangePart};
   bool is_over_ = false;
   std::deque<std::string> rows_;
@@ -220,7 +220,7 @@ class PrivateRange final : public RowSource {
 
 // A snapshot forgets deleted keys, so any key of a chaincode that it defines may have earlier changes. The key that
 // lists a definition is written only by the first one, and that of `lscc` by each upgrade.
-Result<void> CheckHasWholeHistory(const follower::JudgedState& state, const std::string& name) {
+Result<void> CheckHasWholeHistory(const committer::StateView& state, const std::string& name) {
   if (state.first_block() == 0) return {};
   GRAPEVINE_ASSIGN(const auto& legacy, state.Get(validation::kLegacyNamespace, name));
   GRAPEVINE_ASSIGN(const auto& listed,
@@ -235,7 +235,7 @@ Result<void> CheckHasWholeHistory(const follower::JudgedState& state, const std:
 
 class History final : public RowSource {
  public:
-  History(const follower::JudgedState& state, std::string chaincode, std::string key, std::size_t max,
+  History(const committer::StateView& state, std::string chaincode, std::string key, std::size_t max,
           bool accepts_short)
       : state_(state),
         chaincode_(std::move(chaincode)),
@@ -278,7 +278,7 @@ class History final : public RowSource {
     return row.Integer(4, change.value ? 0 : 1).Take();
   }
 
-  const follower::JudgedState& state_;
+  const committer::StateView& state_;
   const std::string chaincode_;
   const std::string key_;
   const std::size_t max_;
@@ -300,13 +300,13 @@ std::unique_ptr<RowSource> RangeOf(Simulation& simulation, StateDatabase databas
   return std::make_unique<PublicRange>(simulation, database, chaincode, start, end, rows);
 }
 
-std::unique_ptr<RowSource> PrivateRangeOf(const follower::JudgedState& state, StateDatabase database,
+std::unique_ptr<RowSource> PrivateRangeOf(const committer::StateView& state, StateDatabase database,
                                           const std::string& chaincode, const std::string& collection,
                                           const std::string& start, const std::string& end, std::size_t max) {
   return std::make_unique<PrivateRange>(state, database, chaincode, collection, start, end, max);
 }
 
-std::unique_ptr<RowSource> HistoryOf(const follower::JudgedState& state, const std::string& chaincode,
+std::unique_ptr<RowSource> HistoryOf(const committer::StateView& state, const std::string& chaincode,
                                      const std::string& key, std::size_t max, bool accepts_short) {
   return std::make_unique<History>(state, chaincode, key, max, accepts_short);
 }

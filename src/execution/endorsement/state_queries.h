@@ -59,12 +59,12 @@ class RowSource {
 std::unique_ptr<RowSource> RangeOf(Simulation& simulation, state::StateDatabase database, const std::string& chaincode,
                                    const std::string& start, const std::string& end, std::int32_t page_size = 0);
 // What is here of a collection.
-std::unique_ptr<RowSource> PrivateRangeOf(const follower::JudgedState& state, state::StateDatabase database,
+std::unique_ptr<RowSource> PrivateRangeOf(const committer::StateView& state, state::StateDatabase database,
                                           const std::string& chaincode, const std::string& collection,
                                           const std::string& start, const std::string& end, std::size_t max);
 // What became of a key, newest first. Unless `accepts_short` is set, reading behind the oldest change fails with the
 // cause kShortHistory if the chaincode is older than the snapshot from which the peer joined.
-std::unique_ptr<RowSource> HistoryOf(const follower::JudgedState& state, const std::string& chaincode,
+std::unique_ptr<RowSource> HistoryOf(const committer::StateView& state, const std::string& chaincode,
                                      const std::string& key, std::size_t max, bool accepts_short);
 
 // A serialised protos.QueryResponse. Nothing: a part of the work for it is done, and StateQueries::Continue does the

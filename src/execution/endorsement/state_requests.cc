@@ -131,7 +131,7 @@ bool StateRequests::IsQuick(const Request& request) const {
     case Message::GET_STATE: {
       // The form of a value in CouchDB may depend on blocks, and private values are in another store.
       if (base::ReadAttempt::is_thread_busy() || has_couchdb() || NamesCollection(request)) return false;
-      const follower::OpenState* const frozen = simulation_->state().frozen_state();
+      const committer::OpenState* const frozen = simulation_->state().frozen_state();
       return frozen != nullptr && dynamic_cast<const base::AttemptableIndex*>(frozen->index.get()) != nullptr;
     }
     case Message::PUT_STATE:

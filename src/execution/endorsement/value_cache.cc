@@ -40,7 +40,7 @@ std::string CachedForms::NameOf(ByteView collection, ByteView key) const {
   return prefix_ + std::string(collection) + '\0' + std::string(key);
 }
 
-Result<std::string> CachedForms::Read(const follower::JudgedState& state, ByteView collection, ByteView key,
+Result<std::string> CachedForms::Read(const committer::StateView& state, ByteView collection, ByteView key,
                                       std::optional<state::StoredValue> stored) {
   auto& [name, cached] = *keys_.try_emplace(NameOf(collection, key)).first;
   std::string rebuilt = stored ? query::Rewrite(stored->value) : std::string();
@@ -61,7 +61,7 @@ Result<std::string> CachedForms::Read(const follower::JudgedState& state, ByteVi
 }
 
 // The public key has not been read since it got its version. Its history tells what has happened meanwhile.
-Result<bool> CachedForms::IsAsWritten(const follower::JudgedState& state, ByteView key,
+Result<bool> CachedForms::IsAsWritten(const committer::StateView& state, ByteView key,
                                       const state::StoredValue& stored, const std::optional<CachedKey>& cached) {
   GRAPEVINE_TRY(LookForPolicy(state));
   if (!cached && !policies_.since) return false;
@@ -81,7 +81,7 @@ Result<bool> CachedForms::IsAsWritten(const follower::JudgedState& state, ByteVi
   return std::ranges::all_of(changes, [](const validation::KeyChange& change) { return change.value.has_value(); });
 }
 
-Result<void> CachedForms::LookForPolicy(const follower::JudgedState& state) {
+Result<void> CachedForms::LookForPolicy(const committer::StateView& state) {
   if (policies_.key.empty() || (policies_.since && *policies_.since <= policies_.height)) return {};
   GRAPEVINE_ASSIGN(const auto& stored, state.Get(policies_.name_space, policies_.key));
   if (stored && !stored->metadata.empty()) policies_.since = policies_.height;
@@ -92,7 +92,7 @@ void CachedForms::NoteDeletion(ByteView collection, ByteView key) {
   if (is_enabled_) keys_[NameOf(collection, key)].reset();
 }
 
-void CachedForms::NotePolicy(const follower::JudgedState& state, ByteView collection, ByteView key) {
+void CachedForms::NotePolicy(const committer::StateView& state, ByteView collection, ByteView key) {
   if (!is_enabled_ || !LookForPolicy(state) || policies_.since) return;
   policies_.name_space = collection.empty() ? chaincode_ : state::HashedNamespace(chaincode_, collection);
   policies_.key = collection.empty() ? std::string(key) : crypto::Sha256(key).ToString();

@@ -41,20 +41,20 @@ class CachedForms {
  public:
   // Returns a value that was just read in the form that a Fabric peer would give; an empty one if the key does not
   // exist. `collection` is empty for the public state.
-  base::Result<std::string> Read(const follower::JudgedState& state, base::ByteView collection, base::ByteView key,
+  base::Result<std::string> Read(const committer::StateView& state, base::ByteView collection, base::ByteView key,
                                  std::optional<state::StoredValue> stored);
   // A transaction deletes the key of a collection. Collections have no history that could tell of it later.
   void NoteDeletion(base::ByteView collection, base::ByteView key);
   // A transaction sets the key's policy.
-  void NotePolicy(const follower::JudgedState& state, base::ByteView collection, base::ByteView key);
+  void NotePolicy(const committer::StateView& state, base::ByteView collection, base::ByteView key);
 
  private:
   friend class ValueCache;
 
   std::string NameOf(base::ByteView collection, base::ByteView key) const;
-  base::Result<bool> IsAsWritten(const follower::JudgedState& state, base::ByteView key,
+  base::Result<bool> IsAsWritten(const committer::StateView& state, base::ByteView key,
                                  const state::StoredValue& stored, const std::optional<CachedKey>& cached);
-  base::Result<void> LookForPolicy(const follower::JudgedState& state);
+  base::Result<void> LookForPolicy(const committer::StateView& state);
 
   bool is_enabled_ = false;
   std::string chaincode_;

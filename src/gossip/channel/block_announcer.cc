@@ -18,7 +18,7 @@ bool BlockAnnouncer::MayAnnounce(const wire::Envelope& block) const {
 }
 
 bool BlockAnnouncer::IsMixed() const {
-  return !std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
+  return !std::ranges::all_of(parts_.peers.Alive(), [this](const spreading::Peer& peer) {
     if (peer.organization != parts_.peers.Self().organization || !state_infos_.IsEligible(peer.pki_id)) return true;
     return FollowsTrees(state_infos_.Find(peer.pki_id));
   });
@@ -26,7 +26,7 @@ bool BlockAnnouncer::IsMixed() const {
 
 void BlockAnnouncer::Send(const wire::Envelope& message, const wire::PkiId& peer) {
   const auto& alive = parts_.peers.Alive();
-  const auto found = std::ranges::lower_bound(alive, peer, {}, &gossip::Peer::pki_id);
+  const auto found = std::ranges::lower_bound(alive, peer, {}, &spreading::Peer::pki_id);
   if (found != alive.end() && found->pki_id == peer) parts_.comm.Send(message, peer, found->endpoint);
 }
 

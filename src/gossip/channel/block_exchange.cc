@@ -31,7 +31,7 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
       sink_(sink == nullptr ? &verified_ : sink),
       candidates_(config),
       transfers_(
-          std::make_shared<gossip::TransferWatch>(environment_.executor, parts.comm,
+          std::make_shared<spreading::TransferWatch>(environment_.executor, parts.comm,
                                                   [this, alive = watched_.Watch()](const comm::Arrival& arrival) {
                                                     return !alive.expired() && IsAwaited(arrival);
                                                   })),
@@ -98,14 +98,14 @@ HeldBlock BlockExchange::Pack(std::uint64_t number, const msp::Block& block) con
 // Returns whether, according to the state infos, an alive peer of this organisation lacks the block.
 bool BlockExchange::DoesAnyPeerLack(std::uint64_t number) const {
   const std::string& organization = parts_.peers.Self().organization;
-  return std::ranges::any_of(parts_.peers.Alive(), [&](const gossip::Peer& peer) {
+  return std::ranges::any_of(parts_.peers.Alive(), [&](const spreading::Peer& peer) {
     if (peer.organization != organization) return false;
     const auto height = state_infos_.HeightOf(peer.pki_id);
     return height && *height <= number;
   });
 }
 
-void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
   const auto* data = message->message().As<wire::DataMessage>();
   if (data == nullptr || left_) return Refuse(kPushed, left_ ? "left" : "wrong_type");
   const std::uint64_t number = data->payload.number;
@@ -143,7 +143,7 @@ void BlockExchange::HandleAnnouncement(const wire::PullDigest& digest, const wir
   repair_.Announced(sender, *number + 1);
 }
 
-void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
   if (left_) return Refuse(wire::TypeName(message->message().content), "left");
   if (const auto* digest = message->message().As<wire::PullDigest>()) {
     if (digest->nonce == kAnnouncementNonce) return HandleAnnouncement(*digest, message->connection().pki_id);
@@ -271,12 +271,12 @@ void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::opti
       return announcer != nullptr && announcer->ReplacePush(number, envelope, peer);
     };
   }
-  auto choose = [weak = std::weak_ptr(mixed_), number](const gossip::Candidates& members,
-                                                       const gossip::Emission& emission) {
+  auto choose = [weak = std::weak_ptr(mixed_), number](const spreading::Candidates& members,
+                                                       const spreading::Emission& emission) {
     const auto mixed = weak.lock();
     return mixed != nullptr ? mixed->Choose(number, emission, members) : std::nullopt;
   };
-  parts_.emitter.Add({.kind = gossip::EmissionKind::kBlock,
+  parts_.emitter.Add({.kind = spreading::EmissionKind::kBlock,
                       .envelope = block.envelope,
                       .channel = channel_,
                       .key = block.header_hash,
@@ -300,10 +300,10 @@ void BlockExchange::ArmExpiry() {
 
 // ---- Pull
 
-std::vector<const gossip::Peer*> BlockExchange::Partners(base::Random& random, std::size_t count) const {
+std::vector<const spreading::Peer*> BlockExchange::Partners(base::Random& random, std::size_t count) const {
   if (left_) return {};
   const std::string& organization = parts_.peers.Self().organization;
-  return gossip::SelectPeers(random, count, parts_.peers.Alive(), [&](const gossip::Peer& peer) {
+  return spreading::SelectPeers(random, count, parts_.peers.Alive(), [&](const spreading::Peer& peer) {
     return peer.organization == organization && state_infos_.IsEligible(peer.pki_id);
   });
 }
@@ -318,7 +318,7 @@ bool BlockExchange::Wants(const base::Bytes& id) const {
 }
 
 void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
-                            const gossip::Ticket& ticket) {
+                            const spreading::Ticket& ticket) {
   // The whole update is dropped if any element is not a plain block of this channel.
   std::vector<std::uint64_t> numbers;
   for (const wire::Envelope& item : items) {

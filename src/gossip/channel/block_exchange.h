@@ -35,7 +35,7 @@ class SiteRelay;
 // Channel owns it, calls Start, and passes it the received messages through HandleBlock and HandlePull. Blocks from the
 // ordering service enter through Publish. Call SetLedgerHeight after each commit, and Leave at the end. Invalid blocks
 // and messages are dropped and counted in gossip_channel_refused. Use it on one executor.
-class BlockExchange final : public gossip::PullItems {
+class BlockExchange final : public spreading::PullItems {
  public:
   // Passes verified blocks to a program that stores the chain itself. It gets each block that is at most
   // ChannelConfig::max_uncommitted_blocks above the ledger's height, once while the block is in the window. Blocks come
@@ -70,9 +70,9 @@ class BlockExchange final : public gossip::PullItems {
   void Discard(std::uint64_t number);
 
   // Handles a pushed data message that has passed the channel's checks.
-  void HandleBlock(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void HandleBlock(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
   // Handles a pull message for blocks. The caller has checked that the sender is a channel member of this organisation.
-  void HandlePull(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void HandlePull(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
 
   // Sets the ledger's height. Blocks below it are no longer requested or accepted.
   void SetLedgerHeight(std::uint64_t height);
@@ -91,14 +91,14 @@ class BlockExchange final : public gossip::PullItems {
   std::uint64_t NextHeld(std::uint64_t number) const { return window_.NextHeld(number); }
   // Returns the monitor of this channel's incoming block transfers. All components that request blocks share it, so
   // that they do not ask for a block that is already arriving. It may outlive this object, but not comm::Comm.
-  const std::shared_ptr<gossip::TransferWatch>& transfers() const { return transfers_; }
+  const std::shared_ptr<spreading::TransferWatch>& transfers() const { return transfers_; }
 
-  // These implement gossip::PullItems.
-  std::vector<const gossip::Peer*> Partners(base::Random& random, std::size_t count) const override;
+  // These implement spreading::PullItems.
+  std::vector<const spreading::Peer*> Partners(base::Random& random, std::size_t count) const override;
   bool Wants(const base::Bytes& id) const override;
   bool MayLack() override { return std::exchange(has_new_blocks_, false) || repair_.IsBehind(); }
   void Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
-               const gossip::Ticket& ticket) override;
+               const spreading::Ticket& ticket) override;
   std::vector<base::Bytes> Digest(const comm::ConnectionInfo& requester) const override;
   std::vector<wire::Envelope> Find(const comm::ConnectionInfo& requester,
                                    const std::vector<base::Bytes>& ids) const override;
@@ -138,8 +138,8 @@ class BlockExchange final : public gossip::PullItems {
   ledger::BlockSink* sink_;      // null once the channel is left
   BlockCandidates candidates_;
   base::Lifetime watched_;  // disables the filter of transfers_, which may outlive this object
-  std::shared_ptr<gossip::TransferWatch> transfers_;
-  gossip::PullEngine pull_;
+  std::shared_ptr<spreading::TransferWatch> transfers_;
+  spreading::PullEngine pull_;
   BlockRepair repair_;
   std::shared_ptr<BlockAnnouncer> announcer_;  // null once the channel is left
   std::shared_ptr<SiteRelay> relay_;           // null once the channel is left

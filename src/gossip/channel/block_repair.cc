@@ -7,8 +7,8 @@
 namespace grapevine::channel {
 
 BlockRepair::BlockRepair(base::Environment environment, const ChannelParts& parts, const StateInfoExchange& state_infos,
-                         const BlockWindow& window, const BlockCandidates& candidates, gossip::PullEngine& pull,
-                         gossip::TransferWatch& transfers, const std::string& channel, const ChannelConfig& config)
+                         const BlockWindow& window, const BlockCandidates& candidates, spreading::PullEngine& pull,
+                         spreading::TransferWatch& transfers, const std::string& channel, const ChannelConfig& config)
     : environment_(std::move(environment)),
       peers_(parts.peers),
       state_infos_(state_infos),
@@ -73,14 +73,14 @@ void BlockRepair::Changed() {
 }
 
 bool BlockRepair::IsOwnOrganization(const wire::PkiId& peer) const {
-  const gossip::Peer* found = peers_.Find(peer);
+  const spreading::Peer* found = peers_.Find(peer);
   return found != nullptr && found->organization == peers_.Self().organization;
 }
 
 std::vector<BlockRepair::Source> BlockRepair::Sources() const {
   std::vector<Source> sources;
   const std::string& organization = peers_.Self().organization;
-  for (const gossip::Peer& peer : peers_.Alive()) {
+  for (const spreading::Peer& peer : peers_.Alive()) {
     if (peer.organization != organization) continue;
     const ChannelMember* member = state_infos_.Find(peer.pki_id);
     if (member == nullptr || member->properties.left_channel) continue;
@@ -126,7 +126,7 @@ void BlockRepair::Step() {
   const auto is_busy = [this](const Source& source) { return transfers_.IsBusy(source.peer->pki_id); };
   if (!missing.empty() && (transfers_.ShouldWait() || std::ranges::all_of(sources, is_busy))) {
     state_ = State::kJitter;
-    timer_ = environment_.executor.After(gossip::TransferWatch::kLookInterval, [this] { Step(); });
+    timer_ = environment_.executor.After(spreading::TransferWatch::kLookInterval, [this] { Step(); });
     return;
   }
   if (AskSomebody(sources, missing) || verifying) return;  // an answer, or a verdict, continues

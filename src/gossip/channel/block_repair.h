@@ -34,8 +34,8 @@ namespace grapevine::channel {
 class BlockRepair {
  public:
   BlockRepair(base::Environment environment, const ChannelParts& parts, const StateInfoExchange& state_infos,
-              const BlockWindow& window, const BlockCandidates& candidates, gossip::PullEngine& pull,
-              gossip::TransferWatch& transfers, const std::string& channel, const ChannelConfig& config);
+              const BlockWindow& window, const BlockCandidates& candidates, spreading::PullEngine& pull,
+              spreading::TransferWatch& transfers, const std::string& channel, const ChannelConfig& config);
   ~BlockRepair() { beyond_window_.Set(0); }
   BlockRepair(const BlockRepair&) = delete;
   BlockRepair& operator=(const BlockRepair&) = delete;
@@ -62,7 +62,7 @@ class BlockRepair {
  private:
   enum class State { kIdle, kJitter, kAsking };
   struct Source {
-    const gossip::Peer* peer;
+    const spreading::Peer* peer;
     std::uint64_t height;
   };
   struct Attempts {
@@ -83,12 +83,12 @@ class BlockRepair {
   void UpdateGauge();
 
   base::Environment environment_;
-  const gossip::PeerView& peers_;
+  const spreading::PeerView& peers_;
   const StateInfoExchange& state_infos_;
   const BlockWindow& window_;
   const BlockCandidates& candidates_;
-  gossip::PullEngine& pull_;
-  gossip::TransferWatch& transfers_;
+  spreading::PullEngine& pull_;
+  spreading::TransferWatch& transfers_;
   const comm::Comm& comm_;
   const ChannelConfig& config_;
   std::string organization_;

@@ -11,7 +11,7 @@
 namespace grapevine::channel {
 
 using comm::ReceivedMessagePtr;
-using gossip::Ticket;
+using spreading::Ticket;
 
 Channel::Channel(base::Environment environment, ChannelParts parts, std::string name, ChannelConfig config,
                  Observers observers)

@@ -61,7 +61,7 @@ class Channel {
 
   // Handles a message that is addressed to this channel. The caller has checked that its tag is legal and restricts it
   // to a channel.
-  void Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void Handle(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
 
   bool IsOrgInChannel(const std::string& organization) const { return organizations_.contains(organization); }
   // Returns whether the peer takes part in the channel: its state info is cached, and does not say that it has left.
@@ -89,7 +89,7 @@ class Channel {
   bool IsAboutThisChannel(const comm::ReceivedMessage& received) const;
   const char* CheckPull(const comm::ReceivedMessage& received) const;
   const char* CheckLeadership(const comm::ReceivedMessage& received) const;
-  void HandleLeadership(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void HandleLeadership(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
   void AcceptLeadership(const comm::ReceivedMessagePtr& message);
   void PeerHeight(const wire::PkiId& peer, std::uint64_t height);
   void Refuse(const comm::ReceivedMessage& received, const char* reason);
@@ -105,7 +105,7 @@ class Channel {
   BlockExchange blocks_;
   MembershipTracker tracker_;
   // the timestamp of each peer's newest delivered leadership message
-  gossip::LatestStore<wire::PkiId, Nothing> leadership_;
+  spreading::LatestStore<wire::PkiId, Nothing> leadership_;
 
   JoinMessage configuration_;
   bool configured_ = false;

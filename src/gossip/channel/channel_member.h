@@ -8,7 +8,7 @@
 namespace grapevine::channel {
 
 struct ChannelMember {
-  gossip::Peer peer;
+  spreading::Peer peer;
   wire::Properties properties;
   wire::PeerTime timestamp;
   wire::Envelope state_info;

@@ -23,7 +23,7 @@ struct ChannelConfig {
   // The blocks that a ledger lacks are kept beyond the window while it is at most this far behind the newest block;
   // blocks further above its height are not delivered before it comes near.
   std::uint64_t max_uncommitted_blocks = 100;
-  gossip::PullConfig pull;  // block pull; its interval x 100 is the time to live of stored blocks
+  spreading::PullConfig pull;  // block pull; its interval x 100 is the time to live of stored blocks
   base::Duration leader_alive_threshold =
       std::chrono::seconds(10);  // peer.gossip.election.leaderAliveThreshold: x 10 = leadership messages kept
 

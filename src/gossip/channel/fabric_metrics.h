@@ -1,4 +1,4 @@
-// Registers Fabric's private data metrics before `privatedata` and `follower` first measure them. Internal to the
+// Registers Fabric's private data metrics before `privatedata` and `committer` first measure them. Internal to the
 // library.
 #pragma once
 

@@ -12,7 +12,7 @@ namespace grapevine::channel {
 using base::ErrorCode;
 using comm::ReceivedMessage;
 using comm::ReceivedMessagePtr;
-using gossip::Ticket;
+using spreading::Ticket;
 
 namespace {
 
@@ -44,7 +44,7 @@ GossipConfig Consistent(GossipConfig config) {
   constexpr base::Duration kSoon = std::chrono::seconds(10);
   const membership::MembershipConfig& membership = config.membership;
   if (config.models_fabric) {
-    config.router.push = gossip::PushKind::kRandom;
+    config.router.push = spreading::PushKind::kRandom;
     config.membership.is_scheduled = config.channel.is_scheduled = false;
   }
   if (membership.is_scheduled) {
@@ -57,12 +57,12 @@ GossipConfig Consistent(GossipConfig config) {
   const base::Duration time = membership.alive_expiration - membership::OverdueAfter(membership);
   const bool sync_completes = time > base::Duration::zero() &&
                               membership.sync_peers * time >= kPeersAskedPerExpiration * membership.sync_interval;
-  config.router.share_trees = sync_completes && config.router.push == gossip::PushKind::kRing;
+  config.router.share_trees = sync_completes && config.router.push == spreading::PushKind::kRing;
   if (!config.router.share_trees) config.membership.gathering = base::Duration::zero();
   config.router.pulls_state_infos =
       config.channel.state_info_peers > 0 && config.channel.request_state_info_interval <= kSoon;
   config.emitter.max_patient_burst = std::min(config.emitter.max_patient_burst, config.comm.send_buffer);
-  config.channel.announces_blocks = config.channel.announces_blocks && config.router.push == gossip::PushKind::kRing &&
+  config.channel.announces_blocks = config.channel.announces_blocks && config.router.push == spreading::PushKind::kRing &&
                                     config.emitter.propagate_iterations > 0 && config.channel.repair_attempts > 0;
   return config;
 }
@@ -113,12 +113,12 @@ void GossipService::Start() {
   membership_changes_ = discovery_.OnChange([this] {
     for (const auto& [name, joined] : channels_) joined.channel->MembershipChanged();
   });
-  liveness_intake_ = std::make_unique<gossip::Intake>(
+  liveness_intake_ = std::make_unique<spreading::Intake>(
       environment_.metrics, comm_.Accept("membership", IsLiveness, kIntakeCapacity), config_.membership.intake,
       [&discovery = discovery_](const ReceivedMessagePtr& message, const Ticket& ticket) {
         discovery.Handle(message, ticket);
       });
-  intake_ = std::make_unique<gossip::Intake>(
+  intake_ = std::make_unique<spreading::Intake>(
       environment_.metrics, comm_.Accept("gossip", IsOtherGossip, kIntakeCapacity), config_.intake,
       [this](const ReceivedMessagePtr& message, const Ticket& ticket) { Handle(message, ticket); });
 }
@@ -254,7 +254,7 @@ void GossipService::SignAndEmit(const wire::Message& message) {
       environment_.log.Error("cannot sign a message of channel '{}': {}", channel, signature.error().message);
       return;
     }
-    emitter_.Add({.kind = gossip::EmissionKind::kLeadership,
+    emitter_.Add({.kind = spreading::EmissionKind::kLeadership,
                   .envelope = wire::Envelope::Make(payload, *signature),
                   .channel = channel,
                   .originator = mapper_.own_pki_id()});
@@ -303,7 +303,7 @@ base::Handle GossipService::SendByCriteria(
   if (criteria.timeout <= base::Duration::zero()) {
     return later(base::Fail(ErrorCode::kInvalid, "acknowledgements need a timeout above zero"));
   }
-  std::vector<gossip::Peer> pool;
+  std::vector<spreading::Peer> pool;
   if (criteria.channel.empty()) {
     pool = discovery_.Alive();
   } else if (const Channel* channel = Find(criteria.channel); channel != nullptr) {
@@ -311,7 +311,7 @@ base::Handle GossipService::SendByCriteria(
   } else {
     return later(base::Fail(ErrorCode::kNotFound, "channel '{}' is not joined", criteria.channel));
   }
-  const auto chosen = gossip::SelectPeers(environment_.random, criteria.max_peers, pool, [&](const gossip::Peer& peer) {
+  const auto chosen = spreading::SelectPeers(environment_.random, criteria.max_peers, pool, [&](const spreading::Peer& peer) {
     return !criteria.is_eligible || criteria.is_eligible(peer);
   });
   if (chosen.size() < criteria.min_ack) {
@@ -319,7 +319,7 @@ base::Handle GossipService::SendByCriteria(
                             criteria.min_ack, chosen.size()));
   }
   std::vector<comm::RemotePeer> peers;
-  for (const gossip::Peer* peer : chosen) peers.push_back(peer->remote());
+  for (const spreading::Peer* peer : chosen) peers.push_back(peer->remote());
   auto answered = [min_ack = criteria.min_ack, done = std::move(done)](std::vector<comm::AckResult> results) mutable {
     const auto [acknowledged, outcomes] = comm::AckSummary(results);
     if (acknowledged >= min_ack) return done(std::move(results));

@@ -36,12 +36,12 @@ class FormerChannels;
 struct GossipConfig {
   comm::CommConfig comm;
   msp::IdentityMapperConfig identities;
-  gossip::EmitterConfig emitter;
-  gossip::RouterConfig router;
+  spreading::EmitterConfig emitter;
+  spreading::RouterConfig router;
   membership::MembershipConfig membership;
   membership::IdentityExchangeConfig identity_exchange;
   ChannelConfig channel;
-  gossip::IntakeConfig intake;  // limits all messages except those of membership, state transfer and private data
+  spreading::IntakeConfig intake;  // limits all messages except those of membership, state transfer and private data
   // State infos of channels that this peer has not joined are forwarded too. At most this many are remembered.
   std::size_t max_relayed = 20000;
   // This limits how many of those may be about one peer, which has one for each of its channels.
@@ -68,7 +68,7 @@ struct SendCriteria {
   base::Duration timeout{};
   std::size_t min_ack = 0;
   std::size_t max_peers = 0;
-  std::function<bool(const gossip::Peer&)> is_eligible;  // If this is empty, every peer is eligible.
+  std::function<bool(const spreading::Peer&)> is_eligible;  // If this is empty, every peer is eligible.
   std::string channel;                                   // If this is empty, peers are chosen from all alive members.
 };
 
@@ -80,7 +80,7 @@ using AcceptedMessages = comm::AcceptedMessages;
 //
 // Use it on one executor. No method blocks, and no callback runs inside the call that registered it. Destroying the
 // service stops it.
-class GossipService final : private gossip::ChannelDirectory {
+class GossipService final : private spreading::ChannelDirectory {
  public:
   // `identity` is this peer's serialised identity. Its MSP id is this peer's organisation.
   GossipService(base::Environment environment, GossipParts parts, base::Bytes identity, GossipConfig config);
@@ -120,12 +120,12 @@ class GossipService final : private gossip::ChannelDirectory {
   base::Handle SendByCriteria(const wire::Message& message, SendCriteria criteria,
                               std::move_only_function<void(base::Result<std::vector<comm::AckResult>>)> done);
 
-  const gossip::Peer& Self() const { return discovery_.Self(); }
-  const std::vector<gossip::Peer>& Peers() const { return discovery_.Alive(); }
+  const spreading::Peer& Self() const { return discovery_.Self(); }
+  const std::vector<spreading::Peer>& Peers() const { return discovery_.Alive(); }
   std::vector<ChannelMember> PeersOfChannel(const std::string& channel) const;
   membership::Member SelfMembershipInfo() const;
   std::optional<wire::Envelope> SelfChannelInfo(const std::string& channel) const;
-  bool IsInMyOrg(const gossip::Peer& peer) const { return peer.organization == organization(); }
+  bool IsInMyOrg(const spreading::Peer& peer) const { return peer.organization == organization(); }
 
   // Subscribes to the data messages, state infos and leadership messages that their channel has validated. A subscriber
   // whose queue is full misses messages.
@@ -149,7 +149,7 @@ class GossipService final : private gossip::ChannelDirectory {
 
   // Components register here to handle one type of message in a channel. Leadership messages arrive validated; state
   // transfer and private data messages are only decoded.
-  gossip::Dispatcher& dispatcher() { return dispatcher_; }
+  spreading::Dispatcher& dispatcher() { return dispatcher_; }
 
   const std::string& organization() const { return Self().organization; }
   comm::Comm& comm() { return comm_; }
@@ -163,7 +163,7 @@ class GossipService final : private gossip::ChannelDirectory {
     base::Handle removal;  // set once the channel was left
   };
 
-  // These implement gossip::ChannelDirectory, for the router.
+  // These implement spreading::ChannelDirectory, for the router.
   bool IsJoined(const std::string& name) const override { return Find(name) != nullptr; }
   bool IsOrgInChannel(const std::string& name, const std::string& organization) const override;
   bool IsEligible(const std::string& name, const wire::PkiId& pki_id) const override;
@@ -171,8 +171,8 @@ class GossipService final : private gossip::ChannelDirectory {
   bool Join(const std::string& name, const JoinMessage& join, BlockExchange::OnBlock on_block,
             ledger::BlockSink* blocks);
   Channel* Find(const std::string& name) const;
-  void Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
-  void HandleChannelMessage(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void Handle(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
+  void HandleChannelMessage(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
   Channel* FindByMac(const wire::PkiId& subject, const base::Bytes& mac);
   Channel* ChannelOf(const comm::ReceivedMessage& received);
   void Refuse(const wire::Message& message, const char* reason);
@@ -184,23 +184,23 @@ class GossipService final : private gossip::ChannelDirectory {
   GossipConfig config_;
   msp::IdentityMapper mapper_;
   comm::Comm comm_;
-  gossip::EnvelopeVerifier verifier_;
-  gossip::Rounds rounds_;
-  gossip::Emitter emitter_;
+  spreading::EnvelopeVerifier verifier_;
+  spreading::Rounds rounds_;
+  spreading::Emitter emitter_;
   membership::Discovery discovery_;
-  gossip::Router router_;
+  spreading::Router router_;
   membership::IdentityExchange identity_exchange_;
   StateInfoRelay relay_;
   comm::Demultiplexer<comm::ReceivedMessagePtr> accepted_;
-  gossip::Dispatcher dispatcher_;
+  spreading::Dispatcher dispatcher_;
   std::map<std::string, Joined> channels_;
   ChannelMacs macs_;  // the MACs of channels_
   std::unique_ptr<FormerChannels> former_;
   base::Handle purges_;
   comm::AcceptedMessages transfers_;
   base::Handle membership_changes_;
-  std::unique_ptr<gossip::Intake> liveness_intake_;
-  std::unique_ptr<gossip::Intake> intake_;
+  std::unique_ptr<spreading::Intake> liveness_intake_;
+  std::unique_ptr<spreading::Intake> intake_;
   base::Lifetime lifetime_;
 };
 

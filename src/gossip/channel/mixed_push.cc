@@ -24,12 +24,12 @@ constexpr std::size_t kMaxOffers = 6;
 constexpr base::Duration kOfferPeriod = std::chrono::seconds(2);
 }  // namespace
 
-std::optional<std::vector<std::size_t>> MixedPush::Choose(std::uint64_t number, const gossip::Emission& block,
-                                                          const gossip::Candidates& members) {
-  const auto follows = [this](const gossip::Peer* peer) { return FollowsTrees(state_infos_.Find(peer->pki_id)); };
+std::optional<std::vector<std::size_t>> MixedPush::Choose(std::uint64_t number, const spreading::Emission& block,
+                                                          const spreading::Candidates& members) {
+  const auto follows = [this](const spreading::Peer* peer) { return FollowsTrees(state_infos_.Find(peer->pki_id)); };
   const std::optional<wire::PkiId>& sender = block.received_from;
   if (std::ranges::all_of(members.peers(), follows)) return std::nullopt;
-  gossip::Candidates sponsors;
+  spreading::Candidates sponsors;
   std::vector<std::size_t> inside;
   std::vector<std::size_t> outside;
   for (std::size_t i = 0; i < members.size(); ++i) {
@@ -51,7 +51,7 @@ std::optional<std::vector<std::size_t>> MixedPush::Choose(std::uint64_t number, 
   // Other sponsors may have fetched a block that the leader has held back, and then do not forward it.
   const bool was_held_back = !sender && number + 1 < window_.height();
   const auto rest = std::ranges::partition(outside, [&](std::size_t i) {
-    return was_held_back || gossip::IsSponsor(self, sponsors, block.key, members[i].pki_id, count);
+    return was_held_back || spreading::IsSponsor(self, sponsors, block.key, members[i].pki_id, count);
   });
   // The source of a block starts Fabric's own push, whatever the other sponsors do.
   outside.resize(std::max(outside.size() - rest.size(), sender ? 0 : std::min(kFabricCopies, outside.size())));
@@ -61,23 +61,23 @@ std::optional<std::vector<std::size_t>> MixedPush::Choose(std::uint64_t number, 
 }
 
 // Returns the sponsors that get the block itself, and announces it to the other targets.
-std::vector<std::size_t> MixedPush::ChooseSponsors(std::uint64_t number, const gossip::Emission& block,
-                                                   const gossip::Candidates& sponsors) {
+std::vector<std::size_t> MixedPush::ChooseSponsors(std::uint64_t number, const spreading::Emission& block,
+                                                   const spreading::Candidates& sponsors) {
   const wire::PkiId& self = parts_.peers.Self().pki_id;
   const std::optional<wire::PkiId>& sender = block.received_from;
   // A block from outside may enter at many sponsors. So each pushes a small one only to the two roots, and lets the
   // tops of the trees fetch a large one.
   const bool is_from_outside = sender && !HasRole(state_infos_.Find(*sender), kSponsorRole);
   if (is_from_outside && !block.announce) {
-    return gossip::MakeRingPush({.entries = 1})->Targets(self, sponsors, block.key, {});
+    return spreading::MakeRingPush({.entries = 1})->Targets(self, sponsors, block.key, {});
   }
-  auto targets = gossip::MakeRingPush()->Targets(self, sponsors, block.key, is_from_outside ? std::nullopt : sender);
+  auto targets = spreading::MakeRingPush()->Targets(self, sponsors, block.key, is_from_outside ? std::nullopt : sender);
   if (!block.announce) return targets;
   const bool pushes_to_tops = !sender || (is_from_outside && !TakeOffer());
-  const auto essential = gossip::EssentialTargets(self, sponsors, block.key, sender.value_or(self));
+  const auto essential = spreading::EssentialTargets(self, sponsors, block.key, sender.value_or(self));
   std::erase_if(targets, [&](std::size_t i) {
-    const gossip::Peer& target = sponsors[i];
-    const bool is_top = gossip::IsTop(self, sponsors, block.key, i);
+    const spreading::Peer& target = sponsors[i];
+    const bool is_top = spreading::IsTop(self, sponsors, block.key, i);
     if (is_top ? pushes_to_tops : std::ranges::find(essential, i) != essential.end()) {
       return block.replace_push(target.pki_id);
     }
@@ -100,7 +100,7 @@ bool MixedPush::TakeOffer() {
   return true;
 }
 
-void MixedPush::FitToLink(const gossip::Candidates& members, std::size_t block_bytes,
+void MixedPush::FitToLink(const spreading::Candidates& members, std::size_t block_bytes,
                           std::vector<std::size_t>& direct) {
   if (direct.size() <= kFabricCopies || direct.size() * block_bytes <= kMinAllowance) return;
   const auto far = std::ranges::partition(

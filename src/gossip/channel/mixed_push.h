@@ -35,16 +35,16 @@ class MixedPush {
         channel_(std::move(channel)) {}
 
   // Returns indexes into `members`, or nullopt if all members follow the trees.
-  std::optional<std::vector<std::size_t>> Choose(std::uint64_t number, const gossip::Emission& block,
-                                                 const gossip::Candidates& members);
+  std::optional<std::vector<std::size_t>> Choose(std::uint64_t number, const spreading::Emission& block,
+                                                 const spreading::Candidates& members);
   // Returns whether the digest answers this object's probe of the link.
   bool HandleDigest(std::uint64_t nonce, const wire::PkiId& sender);
 
  private:
-  std::vector<std::size_t> ChooseSponsors(std::uint64_t number, const gossip::Emission& block,
-                                          const gossip::Candidates& sponsors);
+  std::vector<std::size_t> ChooseSponsors(std::uint64_t number, const spreading::Emission& block,
+                                          const spreading::Candidates& sponsors);
   bool TakeOffer();
-  void FitToLink(const gossip::Candidates& members, std::size_t block_bytes, std::vector<std::size_t>& direct);
+  void FitToLink(const spreading::Candidates& members, std::size_t block_bytes, std::vector<std::size_t>& direct);
   void Probe(std::size_t sent_bytes);
 
   base::Environment environment_;

@@ -5,8 +5,8 @@
 
 namespace grapevine::channel {
 
-StateInfoRelay::StateInfoRelay(base::Environment environment, gossip::Emitter& emitter,
-                               gossip::EnvelopeVerifier& verifier, StateInfoRelayConfig config)
+StateInfoRelay::StateInfoRelay(base::Environment environment, spreading::Emitter& emitter,
+                               spreading::EnvelopeVerifier& verifier, StateInfoRelayConfig config)
     : environment_(std::move(environment)),
       emitter_(emitter),
       verifier_(verifier),
@@ -31,7 +31,7 @@ const char* StateInfoRelay::Objection(const wire::StateInfo& state_info) const {
   return seen_.Holds({state_info.pki_id, state_info.channel_mac}) ? nullptr : "relayed_too_many_channels";
 }
 
-void StateInfoRelay::Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+void StateInfoRelay::Handle(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
   const auto& state_info = *message->message().As<wire::StateInfo>();
   if (Knows(state_info)) return CountDuplicate();
   if (const char* reason = Objection(state_info)) return Refuse(reason);
@@ -50,7 +50,7 @@ void StateInfoRelay::Accept(const comm::ReceivedMessagePtr& message) {
   if (!seen_.Add({state_info.pki_id, base::Bytes::Copy(state_info.channel_mac)}, state_info.timestamp, {}, now)) {
     return duplicates_.Add();
   }
-  emitter_.Add({.kind = gossip::EmissionKind::kStateInfo,
+  emitter_.Add({.kind = spreading::EmissionKind::kStateInfo,
                 .envelope = message->envelope(),
                 .originator = state_info.pki_id,
                 .received_from = message->connection().pki_id});

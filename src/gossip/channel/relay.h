@@ -23,7 +23,7 @@ struct StateInfoRelayConfig {
 // are recognised before their signature is checked, refusals counted as those of channels are. One executor.
 class StateInfoRelay {
  public:
-  StateInfoRelay(base::Environment environment, gossip::Emitter& emitter, gossip::EnvelopeVerifier& verifier,
+  StateInfoRelay(base::Environment environment, spreading::Emitter& emitter, spreading::EnvelopeVerifier& verifier,
                  StateInfoRelayConfig config);
   StateInfoRelay(const StateInfoRelay&) = delete;
   StateInfoRelay& operator=(const StateInfoRelay&) = delete;
@@ -32,7 +32,7 @@ class StateInfoRelay {
   bool Knows(const wire::StateInfo& state_info) const;
   void CountDuplicate() { duplicates_.Add(); }
   // A state info from a peer of the own organisation, about a channel that the node is not in.
-  void Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void Handle(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
   // The node has joined or left channels: what is remembered may be about one of them.
   void Clear() { seen_.Clear(); }
   std::size_t size() const { return seen_.size(); }
@@ -47,11 +47,11 @@ class StateInfoRelay {
   void Accept(const comm::ReceivedMessagePtr& message);
 
   base::Environment environment_;
-  gossip::Emitter& emitter_;
-  gossip::EnvelopeVerifier& verifier_;
+  spreading::Emitter& emitter_;
+  spreading::EnvelopeVerifier& verifier_;
   StateInfoRelayConfig config_;
   base::Counter& duplicates_;
-  gossip::LatestStore<Key, Nothing> seen_;
+  spreading::LatestStore<Key, Nothing> seen_;
   base::Lifetime lifetime_;
 };
 

@@ -27,7 +27,7 @@ std::uint64_t FindOwnSite(const ChannelParts& parts, const StateInfoExchange& st
   wire::PkiId first = parts.peers.Self().pki_id;
   bool has_near = false;
   bool has_far = false;
-  for (const gossip::Peer& peer : parts.peers.Alive()) {
+  for (const spreading::Peer& peer : parts.peers.Alive()) {
     if (peer.organization != parts.peers.Self().organization) continue;
     const base::Duration round_trip = parts.comm.RoundTrip(peer.pki_id);
     if (round_trip >= kFarRoundTrip) {
@@ -38,7 +38,7 @@ std::uint64_t FindOwnSite(const ChannelParts& parts, const StateInfoExchange& st
       first = std::min(first, peer.pki_id);
     }
   }
-  return has_near && has_far ? gossip::Candidates::WordOf(first) & ~kMarkBits : 0;
+  return has_near && has_far ? spreading::Candidates::WordOf(first) & ~kMarkBits : 0;
 }
 
 SiteRelay::SiteRelay(const base::Environment& environment, const ChannelParts& parts,
@@ -53,7 +53,7 @@ SiteRelay::SiteRelay(const base::Environment& environment, const ChannelParts& p
       announcer_(announcer),
       channel_(std::move(channel)) {}
 
-bool SiteRelay::IsMember(const gossip::Peer* peer) const {
+bool SiteRelay::IsMember(const spreading::Peer* peer) const {
   return peer != nullptr && peer->organization == parts_.peers.Self().organization &&
          state_infos_.IsEligible(peer->pki_id);
 }
@@ -67,15 +67,15 @@ void SiteRelay::SendBlock(const HeldBlock& block, const wire::PkiId& peer) {
 
 bool SiteRelay::Push(std::uint64_t number, const HeldBlock& block) {
   if (!announcer_.MayAnnounce(block.envelope) || announcer_.IsMixed()) return false;
-  gossip::Candidates members;
-  for (const gossip::Peer& peer : parts_.peers.Alive()) {
+  spreading::Candidates members;
+  for (const spreading::Peer& peer : parts_.peers.Alive()) {
     if (!IsMember(&peer)) continue;
     // A near peer would have the block at once, and the far ones would each fetch it there.
     const base::Duration round_trip = parts_.comm.RoundTrip(peer.pki_id);
     if (round_trip > base::Duration::zero() && round_trip < kFarRoundTrip) return false;
     members.Add(peer);
   }
-  const auto targets = gossip::MakeRingPush()->Targets(parts_.peers.Self().pki_id, members, block.header_hash, {});
+  const auto targets = spreading::MakeRingPush()->Targets(parts_.peers.Self().pki_id, members, block.header_hash, {});
   Sites sites;
   for (const std::size_t index : targets) sites[SiteOf(members[index].pki_id)].push_back(members[index].pki_id);
   std::vector<wire::PkiId> direct = std::move(sites[0]);
@@ -92,7 +92,7 @@ bool SiteRelay::Push(std::uint64_t number, const HeldBlock& block) {
       if (peer != peers.front()) announcer_.Owe(number, block.envelope, peer);
     }
     const wire::Envelope notice = wire::UnsignedEnvelope(wire::NewMessage(std::move(digest), channel_));
-    for (const gossip::Peer* member : members.peers()) {
+    for (const spreading::Peer* member : members.peers()) {
       if (SiteOf(member->pki_id) == site) announcer_.Send(notice, member->pki_id);
     }
     direct.push_back(peers.front());
@@ -143,7 +143,7 @@ bool SiteRelay::IsBusy(const wire::PkiId& peer) {
   const base::SteadyTime now = executor_.Now();
   if (found == notices_.end() || found->second.sender != peer || now < waits_from_) return false;
   const Notice& notice = found->second;
-  if (!std::ranges::binary_search(parts_.peers.Alive(), notice.peers.front(), {}, &gossip::Peer::pki_id)) return false;
+  if (!std::ranges::binary_search(parts_.peers.Alive(), notice.peers.front(), {}, &spreading::Peer::pki_id)) return false;
   const base::Duration allowed = kForwardingStart + kForwardingRoundTrips * parts_.comm.RoundTrip(peer) +
                                  base::TransferTime(notice.bytes, kLowestForwardingRate);
   if (now - std::max(notice.received, advanced_) < allowed) return true;

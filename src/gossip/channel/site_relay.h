@@ -42,7 +42,7 @@ class SiteRelay {
   };
 
   std::uint64_t SiteOf(const wire::PkiId& peer) const { return announcer_.NonceOf(peer) & ~kMarkBits; }
-  bool IsMember(const gossip::Peer* peer) const;
+  bool IsMember(const spreading::Peer* peer) const;
   void SendBlock(const HeldBlock& block, const wire::PkiId& peer);
   void Forward(std::uint64_t number);
 

@@ -14,7 +14,7 @@
 namespace grapevine::channel {
 
 using comm::ReceivedMessagePtr;
-using gossip::Ticket;
+using spreading::Ticket;
 
 namespace {
 
@@ -185,7 +185,7 @@ void StateInfoExchange::Add(const wire::StateInfo& info, const wire::Envelope& e
 }
 
 void StateInfoExchange::Forward(const CandidatePtr& candidate) {
-  parts_.emitter.Add({.kind = gossip::EmissionKind::kStateInfo,
+  parts_.emitter.Add({.kind = spreading::EmissionKind::kStateInfo,
                       .envelope = candidate->envelope,
                       .channel = channel_,
                       .originator = candidate->info.pki_id,
@@ -197,7 +197,7 @@ void StateInfoExchange::Publish(const wire::StateInfo& info, const wire::Envelop
   if (!InChannel()) return;
   Add(info, envelope);
   parts_.emitter.Add(
-      {.kind = gossip::EmissionKind::kStateInfo, .envelope = envelope, .channel = channel_, .originator = self_});
+      {.kind = spreading::EmissionKind::kStateInfo, .envelope = envelope, .channel = channel_, .originator = self_});
 }
 
 // --- snapshots -------------------------------------------------------------------------------------------------------
@@ -304,7 +304,7 @@ bool StateInfoExchange::MayTellForeigners(const wire::PkiId& originator) const {
   if (originator == self_) return parts_.peers.Self().has_external_endpoint();
   const std::string organization = parts_.mapper.OrganizationOf(originator);
   if (organization != own_organization()) return !organization.empty();
-  const gossip::Peer* peer = parts_.peers.Find(originator);
+  const spreading::Peer* peer = parts_.peers.Find(originator);
   return peer != nullptr && peer->has_external_endpoint();
 }
 
@@ -318,7 +318,7 @@ std::vector<const ChannelMember*> StateInfoExchange::RecordsFor(bool own_organiz
 
 int StateInfoExchange::RankOf(const ChannelMember& record) const {
   if (record.peer.pki_id == self_) return 0;
-  if (!std::ranges::binary_search(parts_.peers.Alive(), record.peer.pki_id, {}, &gossip::Peer::pki_id)) return 3;
+  if (!std::ranges::binary_search(parts_.peers.Alive(), record.peer.pki_id, {}, &spreading::Peer::pki_id)) return 3;
   return record.peer.organization == own_organization() ? 1 : 2;
 }
 
@@ -363,14 +363,14 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
   if (!InChannel()) return;
   if (config_.announces_blocks) own_.SetNonce(StateInfoNonce(config_) | FindOwnSite(parts_, *this));
   const std::size_t count = ask_one ? std::min<std::size_t>(1, config_.state_info_peers) : config_.state_info_peers;
-  auto chosen = gossip::SelectPeers(random, count, parts_.peers.Alive(), [this](const gossip::Peer& peer) {
+  auto chosen = spreading::SelectPeers(random, count, parts_.peers.Alive(), [this](const spreading::Peer& peer) {
     return organizations_.contains(peer.organization);
   });
   if (config_.is_scheduled && count > 0) FollowSchedule(chosen);
   // Requests with summaries are spread over the interval, or several answers would bring the same state infos.
   later_requests_.clear();
   int summaries = 0;
-  for (const gossip::Peer* peer : chosen) {
+  for (const spreading::Peer* peer : chosen) {
     const base::Duration delay =
         GetsSummary(*peer) ? config_.request_state_info_interval * summaries++ / std::ssize(chosen) : base::Duration();
     if (delay == base::Duration::zero()) {
@@ -382,12 +382,12 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
 }
 
 // Foreign peers of an idle channel have the same state infos, and the digest says so in fewer bytes.
-bool StateInfoExchange::GetsSummary(const gossip::Peer& peer) const {
+bool StateInfoExchange::GetsSummary(const spreading::Peer& peer) const {
   return config_.is_scheduled && HasRole(cache_.Find(peer.pki_id), kSummaryRole) &&
          (peer.organization == own_organization() || unchanged_rounds_ < kRoundsUntilIdle);
 }
 
-void StateInfoExchange::Ask(const gossip::Peer& peer) {
+void StateInfoExchange::Ask(const spreading::Peer& peer) {
   if (!InChannel() || !organizations_.contains(peer.organization)) return;
   const bool is_own = peer.organization == own_organization();
   wire::Envelope request = request_;
@@ -401,19 +401,19 @@ void StateInfoExchange::Ask(const gossip::Peer& peer) {
   parts_.comm.Send(request, peer.pki_id, peer.endpoint);
 }
 
-void StateInfoExchange::FollowSchedule(std::vector<const gossip::Peer*>& partners) {
+void StateInfoExchange::FollowSchedule(std::vector<const spreading::Peer*>& partners) {
   if (organizations_.size() < 2 || !parts_.peers.Self().has_external_endpoint()) return;
   StateInfoSchedule::Members members;
-  for (const gossip::Peer& peer : parts_.peers.Alive()) {
+  for (const spreading::Peer& peer : parts_.peers.Alive()) {
     if (organizations_.contains(peer.organization)) members.push_back(&peer);
   }
-  const auto is_local = [this](const gossip::Peer* peer) { return peer->organization == own_organization(); };
+  const auto is_local = [this](const spreading::Peer* peer) { return peer->organization == own_organization(); };
   const auto local = static_cast<std::size_t>(std::ranges::count_if(members, is_local));
   const std::size_t foreign = members.size() - local;
   if (foreign <= config_.state_info_peers) return;
   if (foreign <= local) std::erase_if(members, is_local);
   std::vector<comm::RemotePeer> told;
-  for (const gossip::Peer* peer : schedule_->ToTell(members, environment_.executor.Now()))
+  for (const spreading::Peer* peer : schedule_->ToTell(members, environment_.executor.Now()))
     told.push_back(peer->remote());
   if (!told.empty()) {
     // A snapshot is not forwarded, as a pushed state info would be.
@@ -421,7 +421,7 @@ void StateInfoExchange::FollowSchedule(std::vector<const gossip::Peer*>& partner
     parts_.comm.Send(wire::UnsignedEnvelope(wire::NewMessage(own, channel_)), told);
   }
   if (partners.size() > 1) partners.pop_back();
-  for (const gossip::Peer* peer : schedule_->ToAsk(members)) {
+  for (const spreading::Peer* peer : schedule_->ToAsk(members)) {
     if (std::ranges::find(partners, peer) == partners.end()) partners.push_back(peer);
   }
 }
@@ -429,7 +429,7 @@ void StateInfoExchange::FollowSchedule(std::vector<const gossip::Peer*>& partner
 // Meeting a far peer has already taken a dozen round trips, and catching up cannot begin before its height is known.
 void StateInfoExchange::MembershipChanged() {
   if (asked_early_ || cache_.size() > 1 || config_.state_info_peers == 0 || !InChannel()) return;
-  for (const gossip::Peer& peer : parts_.peers.Alive()) {
+  for (const spreading::Peer& peer : parts_.peers.Alive()) {
     if (!organizations_.contains(peer.organization) || parts_.comm.RoundTrip(peer.pki_id) < kFarRoundTrip) continue;
     asked_early_ = true;
     return parts_.comm.Send(request_, peer.pki_id, peer.endpoint);
@@ -501,7 +501,7 @@ void StateInfoExchange::VerifyAgain() {
 const ChannelMember* StateInfoExchange::Find(const wire::PkiId& peer) const {
   ChannelMember* record = cache_.Find(peer);
   if (record == nullptr) return nullptr;
-  if (const gossip::Peer* known = parts_.peers.Find(peer)) record->peer = *known;
+  if (const spreading::Peer* known = parts_.peers.Find(peer)) record->peer = *known;
   return record;
 }
 
@@ -514,7 +514,7 @@ std::optional<std::uint64_t> StateInfoExchange::HeightOf(const wire::PkiId& peer
 std::vector<ChannelMember> StateInfoExchange::Members() const {
   std::vector<ChannelMember> members;
   if (own_.left()) return members;
-  for (const gossip::Peer& peer : parts_.peers.Alive()) {
+  for (const spreading::Peer& peer : parts_.peers.Alive()) {
     const ChannelMember* record = cache_.Find(peer.pki_id);
     if (record == nullptr || record->properties.left_channel) continue;
     members.push_back(*record);

@@ -35,12 +35,12 @@ class StateInfoSchedule;
 // What a channel and its parts use; borrowed, and must outlive them.
 struct ChannelParts {
   comm::Comm& comm;
-  gossip::Rounds& rounds;
+  spreading::Rounds& rounds;
   msp::IdentityMapper& mapper;
   msp::MessageCrypto& crypto;
-  gossip::Emitter& emitter;
-  gossip::EnvelopeVerifier& verifier;
-  const gossip::PeerView& peers;
+  spreading::Emitter& emitter;
+  spreading::EnvelopeVerifier& verifier;
+  const spreading::PeerView& peers;
 };
 
 // One structure: a record per PKI-ID, replaced as a whole. A duplicate is recognised before its signature is
@@ -74,8 +74,8 @@ class StateInfoExchange {
 
   // Messages whose MAC or channel name is right and whose connection is of an organisation of the
   // channel.
-  void HandleStateInfo(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
-  void HandleSnapshot(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void HandleStateInfo(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
+  void HandleSnapshot(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
   void HandlePullRequest(const comm::ReceivedMessagePtr& message);
 
   // Own state. Height: blocks in the ledger. Published by the next tick if anything changed; chaincodes at once.
@@ -112,7 +112,7 @@ class StateInfoExchange {
   // A snapshot whose elements are being looked at, some at a time.
   struct Snapshot {
     comm::ReceivedMessagePtr message;
-    gossip::Ticket ticket;
+    spreading::Ticket ticket;
     std::size_t next = 0;       // element
     std::size_t verifying = 0;  // elements whose signatures are being checked
     std::size_t bad_signatures = 0;
@@ -124,7 +124,7 @@ class StateInfoExchange {
     wire::StateInfo info;
     comm::ReceivedMessagePtr pushed;     // null: from a snapshot
     std::shared_ptr<Snapshot> snapshot;  // null: pushed
-    gossip::Ticket ticket;
+    spreading::Ticket ticket;
     std::uint64_t configuration = 0;  // under which it is being checked
   };
   using CandidatePtr = std::shared_ptr<Candidate>;
@@ -147,7 +147,7 @@ class StateInfoExchange {
   const char* Objection(const wire::StateInfo& info, const wire::Envelope& envelope) const;
   bool Acceptable(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope);
   void HearOwn(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope,
-               const gossip::Ticket& ticket);
+               const spreading::Ticket& ticket);
   void OwnVerified(const wire::PeerTime& timestamp, const char* type, const base::Result<void>& verdict);
   void Verify(const CandidatePtr& candidate);
   void Verified(const CandidatePtr& candidate, const base::Result<void>& verdict);
@@ -165,10 +165,10 @@ class StateInfoExchange {
   Answer& AnswerFor(bool own_organization, Order order);
   std::uint64_t ForeignDigest();
   void Request(base::Random& random, bool quiet);
-  bool GetsSummary(const gossip::Peer& peer) const;
-  void Ask(const gossip::Peer& peer);
+  bool GetsSummary(const spreading::Peer& peer) const;
+  void Ask(const spreading::Peer& peer);
   // Tells the members whose turn it is, and adds those whose turn it is to be asked to `partners`.
-  void FollowSchedule(std::vector<const gossip::Peer*>& partners);
+  void FollowSchedule(std::vector<const spreading::Peer*>& partners);
 
   void VerifyAgain();
   void Remove(const wire::PkiId& peer, const char* reason);

@@ -26,7 +26,7 @@ StateInfoSchedule::Members StateInfoSchedule::ToTell(const Members& members, bas
   const bool has_other_news = !DifferOnlyInHeight(former_.properties, own->second.properties);
   former_ = own->second;
   Members due;
-  for (const gossip::Peer* member : members) {
+  for (const spreading::Peer* member : members) {
     const auto record = records.find(member->pki_id);
     if (record == records.end() || record->second.properties.left_channel) continue;
     Told& told = told_[member->pki_id];
@@ -53,9 +53,9 @@ StateInfoSchedule::Members StateInfoSchedule::ToAsk(const Members& members) {
   for (const bool has_joined : {true, false}) {
     wire::PkiId& last = has_joined ? last_joined_ : last_other_;
     const auto first =
-        static_cast<std::size_t>(std::ranges::upper_bound(members, last, {}, &gossip::Peer::pki_id) - members.begin());
+        static_cast<std::size_t>(std::ranges::upper_bound(members, last, {}, &spreading::Peer::pki_id) - members.begin());
     for (std::size_t i = 0; i < members.size(); ++i) {
-      const gossip::Peer* member = members[(first + i) % members.size()];
+      const spreading::Peer* member = members[(first + i) % members.size()];
       if (cache_.records().contains(member->pki_id) != has_joined) continue;
       last = member->pki_id;
       next.push_back(member);

@@ -19,7 +19,7 @@ namespace grapevine::channel {
 // order of PKI-ID, and the results point to the same objects.
 class StateInfoSchedule {
  public:
-  using Members = std::vector<const gossip::Peer*>;
+  using Members = std::vector<const spreading::Peer*>;
 
   // A member gets no more than one copy in this time. It is long enough for a heartbeat to have reached every member.
   static constexpr base::Duration kPause = std::chrono::seconds(10);

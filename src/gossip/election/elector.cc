@@ -329,7 +329,7 @@ void Elector::HearDeclaration(const wire::PkiId& from, bool is_cut_off) {
   follows_cut_off_ = is_cut_off;
 }
 
-// --- judgement -------------------------------------------------------------------------------------------------------
+// --- decisions -------------------------------------------------------------------------------------------------------
 
 bool Elector::RivalPersists(const wire::PkiId& rival, bool is_behind) {
   const base::SteadyTime now = environment_.executor.Now();

@@ -68,7 +68,7 @@ wire::PkiId LeaderElection::leader() const {
 bool LeaderElection::IsInView(const wire::PkiId& peer) const {
   if (ignored_.contains(peer)) return false;
   const auto& alive = gossip_.Peers();
-  const auto found = std::ranges::lower_bound(alive, peer, {}, &gossip::Peer::pki_id);
+  const auto found = std::ranges::lower_bound(alive, peer, {}, &spreading::Peer::pki_id);
   if (found == alive.end() || found->pki_id != peer || !gossip_.IsInMyOrg(*found)) return false;
   const channel::Channel* channel = gossip_.FindChannel(channel_);
   return channel != nullptr && !channel->left() && channel->IsEligible(peer);
@@ -78,7 +78,7 @@ std::vector<Candidate> LeaderElection::View() const {
   std::vector<Candidate> view;
   channel::Channel* channel = gossip_.FindChannel(channel_);
   if (channel == nullptr || channel->left()) return view;
-  for (const gossip::Peer& peer : gossip_.Peers()) {
+  for (const spreading::Peer& peer : gossip_.Peers()) {
     if (!gossip_.IsInMyOrg(peer) || ignored_.contains(peer.pki_id)) continue;
     if (const auto height = channel->HeightOf(peer.pki_id)) {
       view.push_back({peer.pki_id, *height, !channel::FollowsTrees(channel->state_infos().Find(peer.pki_id))});
@@ -96,11 +96,11 @@ std::size_t LeaderElection::CountSiblingsBefore() const {
 }
 
 bool LeaderElection::OrganizationIsAlive() const {
-  return std::ranges::any_of(gossip_.Peers(), [this](const gossip::Peer& peer) { return gossip_.IsInMyOrg(peer); });
+  return std::ranges::any_of(gossip_.Peers(), [this](const spreading::Peer& peer) { return gossip_.IsInMyOrg(peer); });
 }
 
 base::Handle LeaderElection::Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) {
-  const gossip::Peer* found = gossip_.membership().Find(peer);
+  const spreading::Peer* found = gossip_.membership().Find(peer);
   if (found == nullptr || found->endpoint.empty()) return {};            // There is no endpoint to probe.
   if (gossip_.comm().Peer(peer).value_or(comm::PeerState()).is_reset) {  // It is being dialled already.
     return environment_.executor.After(base::Duration::zero(), [done = std::move(done)]() mutable { done(false); });

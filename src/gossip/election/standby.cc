@@ -26,7 +26,7 @@ void Standby::Update(bool is_candidate) {
   joined->state_infos().SetRole(channel::kStandbyRole, is_candidate);
   bool is_mixed = false;
   bool is_first = is_candidate && !election_.is_leader();
-  for (const gossip::Peer& peer : gossip_.Peers()) {
+  for (const spreading::Peer& peer : gossip_.Peers()) {
     if (!is_first) break;
     if (!gossip_.IsInMyOrg(peer) || !joined->IsEligible(peer.pki_id)) continue;
     const channel::ChannelMember* const member = joined->state_infos().Find(peer.pki_id);
@@ -61,7 +61,7 @@ void Standby::Watch() {
 }
 
 void Standby::Probe() {
-  const gossip::Peer* const peer = gossip_.membership().Find(leader_);
+  const spreading::Peer* const peer = gossip_.membership().Find(leader_);
   if (peer == nullptr || peer->endpoint.empty()) return;
   probed_ = executor_.Now();
   probe_ =

@@ -125,7 +125,7 @@ void AddressTable::Settle(const base::Endpoint& endpoint, base::Duration spent) 
 void AddressTable::Resume(const base::Endpoint& endpoint) {
   Address& address = addresses_.at(endpoint);
   Leave(endpoint, address);
-  const auto is_sibling = [this](const gossip::Peer& peer) { return peer.organization == self_.organization; };
+  const auto is_sibling = [this](const spreading::Peer& peer) { return peer.organization == self_.organization; };
   if (address.leads_to_self && address.dead.empty() && std::ranges::any_of(table_.Alive(), is_sibling)) {
     return Settle(endpoint);
   }

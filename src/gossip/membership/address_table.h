@@ -52,11 +52,11 @@ class AddressTable {
   using Introduce = std::function<base::Handle(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
                                                std::move_only_function<void(bool answered)> done)>;
   // Sends a membership request to a dead member whose address has answered.
-  using Ask = std::function<void(const gossip::Peer& dead)>;
+  using Ask = std::function<void(const spreading::Peer& dead)>;
 
   // Reads MembershipConfig::stored_members, and logs a warning if they are damaged.
   AddressTable(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,
-               const gossip::Peer& self, const MemberTable& table, Introduce introduce, Ask ask);
+               const spreading::Peer& self, const MemberTable& table, Introduce introduce, Ask ask);
   AddressTable(const AddressTable&) = delete;
   AddressTable& operator=(const AddressTable&) = delete;
 
@@ -145,7 +145,7 @@ class AddressTable {
   const base::Environment& environment_;
   comm::Comm& comm_;
   const MembershipConfig& config_;
-  const gossip::Peer& self_;
+  const spreading::Peer& self_;
   const MemberTable& table_;
   Introduce introduce_;
   Ask ask_;

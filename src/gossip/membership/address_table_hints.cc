@@ -9,7 +9,7 @@
 namespace grapevine::membership {
 
 AddressTable::AddressTable(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,
-                           const gossip::Peer& self, const MemberTable& table, Introduce introduce, Ask ask)
+                           const spreading::Peer& self, const MemberTable& table, Introduce introduce, Ask ask)
     : environment_(environment),
       comm_(comm),
       config_(config),

@@ -45,7 +45,7 @@ bool MayBeLastMessage(const MemberRecord* member, const wire::PeerTime& timestam
 }  // namespace
 
 AliveAdmission::AliveAdmission(const base::Environment& environment, msp::IdentityMapper& mapper,
-                               gossip::EnvelopeVerifier& verifier, gossip::Rounds& rounds,
+                               spreading::EnvelopeVerifier& verifier, spreading::Rounds& rounds,
                                const MembershipConfig& config, Roster& roster, OwnAlive& own, Refusals& refusals)
     : environment_(environment),
       mapper_(mapper),

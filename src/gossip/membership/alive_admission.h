@@ -25,7 +25,7 @@ struct AliveOffer {
   Source source = Source::kGossip;
   bool direct = false;                              // it came on the connection of the peer that it is about
   comm::ReceivedMessagePtr message;                 // the message that brought it
-  gossip::Ticket ticket;                            // that message's ticket
+  spreading::Ticket ticket;                            // that message's ticket
   const wire::Envelope* envelope = nullptr;         // a part of that message
   std::shared_ptr<const wire::AliveMessage> alive;  // what the envelope says
 };
@@ -44,8 +44,8 @@ class AliveAdmission {
  public:
   using Done = std::function<void(const AliveOffer&, Admission)>;
 
-  AliveAdmission(const base::Environment& environment, msp::IdentityMapper& mapper, gossip::EnvelopeVerifier& verifier,
-                 gossip::Rounds& rounds, const MembershipConfig& config, Roster& roster, OwnAlive& own,
+  AliveAdmission(const base::Environment& environment, msp::IdentityMapper& mapper, spreading::EnvelopeVerifier& verifier,
+                 spreading::Rounds& rounds, const MembershipConfig& config, Roster& roster, OwnAlive& own,
                  Refusals& refusals);
 
   // The outcome if it is clear without looking at a signature; cheap.
@@ -71,8 +71,8 @@ class AliveAdmission {
 
   const base::Environment& environment_;
   msp::IdentityMapper& mapper_;
-  gossip::EnvelopeVerifier& verifier_;
-  gossip::Rounds& rounds_;
+  spreading::EnvelopeVerifier& verifier_;
+  spreading::Rounds& rounds_;
   const MembershipConfig& config_;
   Roster& roster_;
   OwnAlive& own_;

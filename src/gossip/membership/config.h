@@ -52,7 +52,7 @@ struct MembershipConfig {
   std::size_t max_members = 20000;          // alive and dead; more are refused
   std::size_t max_alive_bytes = 64 * 1024;  // the largest alive message, certificate included
   std::size_t max_tombstones = 20000;       // timestamps of the forgotten; the oldest makes room
-  gossip::IntakeConfig intake{.max_in_work = 128, .max_in_work_per_peer = 64};  // liveness messages
+  spreading::IntakeConfig intake{.max_in_work = 128, .max_in_work_per_peer = 64};  // liveness messages
 
   // Whether overdue members are asked and hints are followed. Without it, members are heard by chance, as in Fabric.
   bool is_scheduled = true;

@@ -2,7 +2,7 @@
 
 namespace grapevine::membership {
 
-Disclosure Disclose(const std::string& own_organization, const gossip::Peer& origin, const gossip::Peer& remote) {
+Disclosure Disclose(const std::string& own_organization, const spreading::Peer& origin, const spreading::Peer& remote) {
   const bool anyone_unknown = own_organization.empty() || origin.organization.empty() || remote.organization.empty();
   if (anyone_unknown) return Disclosure::kNothing;
   if (remote.organization == own_organization) {

@@ -13,6 +13,6 @@ enum class Disclosure {
 
 // May the alive message of `origin` be shown to `remote` by a peer of `own_organization`? Peers of unknown organisation
 // see nothing, and nothing of theirs is shown.
-Disclosure Disclose(const std::string& own_organization, const gossip::Peer& origin, const gossip::Peer& remote);
+Disclosure Disclose(const std::string& own_organization, const spreading::Peer& origin, const spreading::Peer& remote);
 
 }  // namespace grapevine::membership

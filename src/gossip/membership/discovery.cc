@@ -83,7 +83,7 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
       addresses_(std::make_unique<AddressTable>(
           environment_, parts_.comm, config_, self_, roster_.table(),
           std::bind_front(&Requester::Introduce, &requester_),
-          [this](const gossip::Peer& dead) { requester_.Ask({dead}, Requester::News::kFresh); })) {
+          [this](const spreading::Peer& dead) { requester_.Ask({dead}, Requester::News::kFresh); })) {
   presumed_dead_ = parts_.comm.OnPresumedDead([this](const wire::PkiId& pki_id) { roster_.PresumeDead(pki_id); });
   identity_switches_ = parts_.comm.OnIdentitySwitch([this](const wire::PkiId& pki_id) { IdentitySwitched(pki_id); });
   purges_ = parts_.mapper.OnPurge([this](const msp::IdentityMapper::Entry& entry, const std::string&) {
@@ -92,7 +92,7 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
   if (config_.is_scheduled) {
     watch_ = std::make_unique<MemberWatch>(config_, roster_.table());
     stream_checks_ = parts_.comm.CheckSilentStreams([this](const wire::PkiId& pki_id) {
-      const gossip::Peer* const member = Find(pki_id);
+      const spreading::Peer* const member = Find(pki_id);
       return member == nullptr ? std::nullopt : requester_.RequestFor(*member);
     });
     redials_ = parts_.comm.RedialAfterResets([this](const wire::PkiId& pki_id) {
@@ -154,17 +154,17 @@ void Discovery::SendHeartbeat() {
       return environment_.log.Warn("no heartbeat this time: {}", envelope.error().message);
     }
     heartbeats_.Add();
-    parts_.emitter.Add({.kind = gossip::EmissionKind::kAlive,
+    parts_.emitter.Add({.kind = spreading::EmissionKind::kAlive,
                         .envelope = *envelope,
                         .channel = {},
                         .originator = self_.pki_id,
                         .key = TreeKey(own_.timestamp())});
     if (watch_ == nullptr) return;
     const base::SteadyTime now = environment_.executor.Now();
-    const std::vector<gossip::Peer> due = watch_->Due(now);
+    const std::vector<spreading::Peer> due = watch_->Due(now);
     requester_.Ask(due, Requester::News::kYoung, watch_->needs_fresh_answers() ? kUrgentNonce : kRoutineNonce);
     // If an overdue member's stream leads nowhere, the next request must take a new one.
-    for (const gossip::Peer& peer : due) {
+    for (const spreading::Peer& peer : due) {
       if (watch_->IsOverdue(*roster_.table().Find(peer.pki_id), now)) parts_.comm.CheckStreams(peer.pki_id);
     }
   }));
@@ -174,8 +174,8 @@ void Discovery::Synchronize(base::Random& random, bool quiet) {
   const base::SteadyTime overdue = environment_.executor.Now() - OverdueAfter(config_);
   const bool ask_one = quiet && !roster_.table().IsAnybodySilent(overdue);
   const std::size_t count = ask_one ? std::min<std::size_t>(1, config_.sync_peers) : config_.sync_peers;
-  std::vector<gossip::Peer> chosen;
-  for (const gossip::Peer* peer : gossip::SelectPeers(random, count, roster_.table().Alive())) {
+  std::vector<spreading::Peer> chosen;
+  for (const spreading::Peer* peer : spreading::SelectPeers(random, count, roster_.table().Alive())) {
     chosen.push_back(*peer);
   }
   requester_.Ask(chosen, Requester::News::kYoung, config_.is_scheduled ? kRoutineNonce : kFreshAnswerNonce);
@@ -183,7 +183,7 @@ void Discovery::Synchronize(base::Random& random, bool quiet) {
 
 // ---- Messages
 
-void Discovery::Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+void Discovery::Handle(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
   if (!accepted_) return unready_.Add();
   const wire::Message& content = message->message();
   if (content.As<wire::AliveMessage>() != nullptr) return HandleAlive(message, ticket);
@@ -193,7 +193,7 @@ void Discovery::Handle(const comm::ReceivedMessagePtr& message, const gossip::Ti
   responder_.HandleResponse(message, ticket);
 }
 
-void Discovery::HandleAlive(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+void Discovery::HandleAlive(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
   const auto& alive = *message->message().As<wire::AliveMessage>();
   const bool direct = alive.membership.pki_id == message->connection().pki_id;
   if (const auto admission = admission_.Screen(Source::kGossip, message->envelope(), alive, direct)) {
@@ -222,7 +222,7 @@ void Discovery::OnPushedAlive(const AliveOffer& offer, Admission admission) {
         watch_->NoteHeartbeat(pki_id, environment_.executor.Now())) {
       return;  // The author sends it to the other peers of this organisation itself.
     }
-    const bool settled = gossip::HasSettled(roster_.unchanged_since(), environment_.executor.Now());
+    const bool settled = spreading::HasSettled(roster_.unchanged_since(), environment_.executor.Now());
     patience =
         sender == pki_id && settled ? std::min(config_.gathering, config_.alive_interval / 5) : base::Duration::zero();
   }
@@ -264,7 +264,7 @@ void Discovery::OnListedAlive(const wire::PkiId& subject, Admission admission) {
 
 void Discovery::Forward(const wire::Envelope& envelope, const wire::PeerTime& timestamp, const wire::PkiId& originator,
                         const wire::PkiId& sender, std::optional<base::Duration> patience) {
-  parts_.emitter.Add({.kind = gossip::EmissionKind::kAlive,
+  parts_.emitter.Add({.kind = spreading::EmissionKind::kAlive,
                       .envelope = envelope,
                       .channel = {},
                       .originator = originator,
@@ -380,11 +380,11 @@ void Discovery::UpdateExternalEndpoint(std::string endpoint) {
   for (const auto& [channel, anchors] : anchors_) WantAnchors(channel);
 }
 
-// These implement gossip::PeerView.
-const std::vector<gossip::Peer>& Discovery::Alive() const { return roster_.table().Alive(); }
+// These implement spreading::PeerView.
+const std::vector<spreading::Peer>& Discovery::Alive() const { return roster_.table().Alive(); }
 std::uint64_t Discovery::Version() const { return roster_.table().version(); }
 base::SteadyTime Discovery::UnchangedSince() const { return roster_.unchanged_since(); }
-const gossip::Peer* Discovery::Find(const wire::PkiId& pki_id) const {
+const spreading::Peer* Discovery::Find(const wire::PkiId& pki_id) const {
   const MemberRecord* record = roster_.table().Find(pki_id);
   return record == nullptr ? nullptr : &record->peer;
 }

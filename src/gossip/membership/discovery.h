@@ -41,7 +41,7 @@ struct AnchorPeer {
 
 // What is known about one peer of the network.
 struct Member {
-  gossip::Peer peer;
+  spreading::Peer peer;
   std::string internal_endpoint;  // empty if unknown
   base::Bytes metadata;
   bool alive = false;
@@ -59,11 +59,11 @@ struct DiscoverySizes {
 // The components that Discovery uses. They are borrowed and must outlive it.
 struct DiscoveryParts {
   comm::Comm& comm;
-  gossip::Rounds& rounds;
+  spreading::Rounds& rounds;
   msp::IdentityMapper& mapper;
   msp::MessageCrypto& crypto;
-  gossip::Emitter& emitter;
-  gossip::EnvelopeVerifier& verifier;
+  spreading::Emitter& emitter;
+  spreading::EnvelopeVerifier& verifier;
 };
 
 // Keeps one peer's view of the whole network, across all channels. Each known PKI-ID is alive, dead, or forgotten. Of a
@@ -72,7 +72,7 @@ struct DiscoveryParts {
 // GossipService owns it. Call Start, pass received membership messages to Handle, and call SetAnchorPeers with each
 // channel configuration. Invalid messages are dropped and counted, and no method returns an error. Use it on one
 // executor. Destroying it stops it without notifying other peers.
-class Discovery final : public gossip::PeerView {
+class Discovery final : public spreading::PeerView {
  public:
   Discovery(base::Environment environment, DiscoveryParts parts, MembershipConfig config);
   ~Discovery() override;
@@ -86,7 +86,7 @@ class Discovery final : public gossip::PeerView {
 
   // Handles an alive message, membership request or membership response whose tag the caller has checked. A copy of the
   // ticket is kept while signatures are being verified.
-  void Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void Handle(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
 
   // Sets the anchor peers of a channel's current configuration, and stops trying to reach the previous ones. Pass an
   // empty list when the peer leaves the channel.
@@ -97,12 +97,12 @@ class Discovery final : public gossip::PeerView {
   std::string FindContactFailure(const AnchorPeer& anchor) const;
   std::string FindReconnectFailure(const wire::PkiId& pki_id) const;
 
-  // These implement gossip::PeerView.
-  const std::vector<gossip::Peer>& Alive() const override;
+  // These implement spreading::PeerView.
+  const std::vector<spreading::Peer>& Alive() const override;
   std::uint64_t Version() const override;
   base::SteadyTime UnchangedSince() const override;
-  const gossip::Peer* Find(const wire::PkiId& pki_id) const override;
-  const gossip::Peer& Self() const override { return self_; }
+  const spreading::Peer* Find(const wire::PkiId& pki_id) const override;
+  const spreading::Peer& Self() const override { return self_; }
 
   // These return members in order of PKI-ID.
   std::vector<Member> Members() const { return List(/*alive=*/true); }  // Fabric's GetMembership
@@ -126,7 +126,7 @@ class Discovery final : public gossip::PeerView {
   std::vector<Member> List(bool alive) const;
   void InsertOwnIdentity();
   void Begin();
-  void HandleAlive(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void HandleAlive(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
   void OnPushedAlive(const AliveOffer& offer, Admission admission);
   void OnUnknownAuthor(const wire::PkiId& sender, const wire::Envelope& envelope, const wire::AliveMessage& alive);
   void OnListedAlive(const wire::PkiId& subject, Admission admission);
@@ -143,7 +143,7 @@ class Discovery final : public gossip::PeerView {
   const base::Environment environment_;
   const DiscoveryParts parts_;
   const MembershipConfig config_;
-  gossip::Peer self_;
+  spreading::Peer self_;
   bool started_ = false;
   bool accepted_ = false;  // The local MSP has accepted this peer's identity.
   base::Counter& switches_ignored_;

@@ -23,9 +23,9 @@ bool IsVerdict(ErrorCode code) {
 
 }  // namespace
 
-IdentityExchange::IdentityExchange(base::Environment environment, comm::Comm& comm, gossip::Rounds& rounds,
+IdentityExchange::IdentityExchange(base::Environment environment, comm::Comm& comm, spreading::Rounds& rounds,
                                    msp::IdentityMapper& mapper, msp::MessageCrypto& crypto,
-                                   const gossip::PeerView& peers, IdentityExchangeConfig config)
+                                   const spreading::PeerView& peers, IdentityExchangeConfig config)
     : environment_(std::move(environment)),
       mapper_(mapper),
       crypto_(crypto),
@@ -64,13 +64,13 @@ void IdentityExchange::Sign() {
 
 bool IdentityExchange::MayKnow(const comm::ConnectionInfo& requester, const wire::PkiId& pki_id,
                                const std::string& organization) const {
-  const gossip::Peer& self = peers_.Self();
+  const spreading::Peer& self = peers_.Self();
   const bool is_self = pki_id == mapper_.own_pki_id();
   const std::string& origin = is_self ? self.organization : organization;
   if (requester.organization.empty() || origin.empty()) return false;
   // The identity of a peer that is gone for good is not offered: peers would otherwise learn it from each other for
   // ever.
-  const gossip::Peer* peer = is_self ? &self : peers_.Find(pki_id);
+  const spreading::Peer* peer = is_self ? &self : peers_.Find(pki_id);
   if (peer == nullptr) return false;
   if (requester.organization == self.organization) return true;
   return (origin == self.organization || origin == requester.organization) && peer->has_external_endpoint();
@@ -142,7 +142,7 @@ bool IdentityExchange::Wants(const base::Bytes& id) const {
 }
 
 void IdentityExchange::Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
-                               const gossip::Ticket& ticket) {
+                               const spreading::Ticket& ticket) {
   const std::uint64_t id = next_id_++;
   updates_[id] = {.sender = update->connection().pki_id, .items = items, .ticket = ticket};
   Continue(id);
@@ -263,8 +263,8 @@ void IdentityExchange::Reconsider() {
   news_ = true;
 }
 
-std::vector<const gossip::Peer*> IdentityExchange::Partners(base::Random& random, std::size_t count) const {
-  return gossip::SelectPeers(random, count, peers_.Alive());
+std::vector<const spreading::Peer*> IdentityExchange::Partners(base::Random& random, std::size_t count) const {
+  return spreading::SelectPeers(random, count, peers_.Alive());
 }
 
 }  // namespace grapevine::membership

@@ -23,7 +23,7 @@
 namespace grapevine::membership {
 
 struct IdentityExchangeConfig {
-  gossip::PullConfig pull;
+  spreading::PullConfig pull;
   std::size_t max_stored = 20000;                         // signed identity messages kept for others
   std::size_t max_item_bytes = std::size_t{64} << 10;     // one of them; a certificate has a few KiB at most
   std::size_t max_update_bytes = std::size_t{4} << 20;    // given at a time; what is missing is asked for again
@@ -42,17 +42,17 @@ struct IdentityExchangeConfig {
 // an organisation that this node does not know) does not: its sender may be in other channels than this node, and in
 // Fabric the identities behind it never arrive. It is remembered and not asked for again for a while. Refusals are
 // counted in gossip_membership_refused{type="peer_identity"}.
-class IdentityExchange final : public gossip::PullItems {
+class IdentityExchange final : public spreading::PullItems {
  public:
-  IdentityExchange(base::Environment environment, comm::Comm& comm, gossip::Rounds& rounds, msp::IdentityMapper& mapper,
-                   msp::MessageCrypto& crypto, const gossip::PeerView& peers, IdentityExchangeConfig config);
+  IdentityExchange(base::Environment environment, comm::Comm& comm, spreading::Rounds& rounds, msp::IdentityMapper& mapper,
+                   msp::MessageCrypto& crypto, const spreading::PeerView& peers, IdentityExchangeConfig config);
   IdentityExchange(const IdentityExchange&) = delete;
   IdentityExchange& operator=(const IdentityExchange&) = delete;
 
   // Signs the own identity message (again and again until it succeeds) and starts the rounds.
   void Start();
   // A pull message of type identity with a legal tag.
-  void Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+  void Handle(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
     engine_.Handle(message, ticket);
   }
   // Call this after a configuration update: identities that were refused may be acceptable now, and are asked for
@@ -62,13 +62,13 @@ class IdentityExchange final : public gossip::PullItems {
   std::size_t stored() const { return stored_.size(); }     // the own one included
   std::size_t checking() const { return updates_.size(); }  // updates whose items are being checked
 
-  // gossip::PullItems. Partners: everybody alive. Digest and Find: members only, alive or dead; for requesters of
+  // spreading::PullItems. Partners: everybody alive. Digest and Find: members only, alive or dead; for requesters of
   // another organisation those of it and of the own one with an external endpoint; for those of an unknown one, nobody.
-  std::vector<const gossip::Peer*> Partners(base::Random& random, std::size_t count) const override;
+  std::vector<const spreading::Peer*> Partners(base::Random& random, std::size_t count) const override;
   bool Wants(const base::Bytes& id) const override;
   bool MayLack() override { return std::exchange(news_, false); }
   void Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
-               const gossip::Ticket& ticket) override;
+               const spreading::Ticket& ticket) override;
   std::vector<base::Bytes> Digest(const comm::ConnectionInfo& requester) const override;
   std::vector<wire::Envelope> Find(const comm::ConnectionInfo& requester,
                                    const std::vector<base::Bytes>& ids) const override;
@@ -90,7 +90,7 @@ class IdentityExchange final : public gossip::PullItems {
   struct Update {
     wire::PkiId sender;
     std::vector<wire::Envelope> items;
-    gossip::Ticket ticket;
+    spreading::Ticket ticket;
     std::size_t next = 0;
     std::size_t refused = 0;  // by the mapper
     Item current{};
@@ -154,7 +154,7 @@ class IdentityExchange final : public gossip::PullItems {
   base::Environment environment_;
   msp::IdentityMapper& mapper_;
   msp::MessageCrypto& crypto_;
-  const gossip::PeerView& peers_;
+  const spreading::PeerView& peers_;
   const IdentityExchangeConfig config_;
   base::LogLimit log_limit_;
   base::Counter& learned_;
@@ -167,7 +167,7 @@ class IdentityExchange final : public gossip::PullItems {
   std::uint64_t next_id_ = 1;  // the next update's id
   base::Handle signing_;
   base::Handle purges_;
-  gossip::PullEngine engine_;
+  spreading::PullEngine engine_;
   base::Lifetime lifetime_;
 };
 

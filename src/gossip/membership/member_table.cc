@@ -150,7 +150,7 @@ const MemberRecord* MemberTable::Find(const wire::PkiId& pki_id) const {
   return found == members_.end() ? nullptr : &found->second;
 }
 
-const std::vector<gossip::Peer>& MemberTable::Alive() const {
+const std::vector<spreading::Peer>& MemberTable::Alive() const {
   if (alive_peers_version_ == version_) return alive_peers_;
   alive_peers_.clear();
   alive_peers_.reserve(alive_);

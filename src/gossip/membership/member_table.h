@@ -27,7 +27,7 @@ struct MemberRecord {
   wire::PeerTime timestamp;    // the newest alive message's; equal and older ones have been seen
   wire::Envelope envelope;     // the newest alive message, in a buffer of its own
   base::Bytes metadata;
-  gossip::Peer peer;
+  spreading::Peer peer;
   std::string internal_endpoint;                // empty: unknown
   std::optional<base::SteadyTime> last_direct;  // when one came on the member's own connection
   base::SteadyTime last_arriving{};             // when a large message of it was last seen arriving
@@ -95,7 +95,7 @@ class MemberTable {
   const wire::PkiIdMap<MemberRecord>& members() const { return members_; }
   // Returns the alive members in order of PKI-ID. The list is rebuilt only after a change, and is valid until the next
   // one.
-  const std::vector<gossip::Peer>& Alive() const;
+  const std::vector<spreading::Peer>& Alive() const;
   // Another number whenever Alive() has changed.
   std::uint64_t version() const { return version_; }
 
@@ -124,7 +124,7 @@ class MemberTable {
   std::map<std::uint64_t, wire::PkiId> tombstones_by_age_;  // oldest first
   std::uint64_t next_age_ = 0;
   std::uint64_t version_ = 0;
-  mutable std::vector<gossip::Peer> alive_peers_;
+  mutable std::vector<spreading::Peer> alive_peers_;
   mutable std::uint64_t alive_peers_version_ = 0;
 };
 

@@ -5,7 +5,7 @@
 
 namespace grapevine::membership {
 
-std::vector<gossip::Peer> MemberWatch::Due(base::SteadyTime now) {
+std::vector<spreading::Peer> MemberWatch::Due(base::SteadyTime now) {
   std::map<std::string_view, std::vector<const MemberRecord*>> organizations;
   std::size_t foreign = 0;
   for (const auto& [pki_id, member] : table_.members()) {
@@ -16,7 +16,7 @@ std::vector<gossip::Peer> MemberWatch::Due(base::SteadyTime now) {
   is_consortium_ = foreign > config_.sync_peers;
   std::erase_if(turns_, [&](const auto& turn) { return !organizations.contains(turn.first); });
   std::erase_if(heartbeats_, [&](const auto& entry) { return now - entry.second.last > config_.alive_expiration; });
-  std::vector<gossip::Peer> due;
+  std::vector<spreading::Peer> due;
   for (auto& [organization, members] : organizations) AddDue(organization, members, now, due);
   return due;
 }
@@ -33,7 +33,7 @@ bool MemberWatch::NoteHeartbeat(const wire::PkiId& member, base::SteadyTime now)
 }
 
 void MemberWatch::AddDue(std::string_view organization, std::vector<const MemberRecord*>& members, base::SteadyTime now,
-                         std::vector<gossip::Peer>& due) {
+                         std::vector<spreading::Peer>& due) {
   auto found = turns_.find(organization);
   if (found == turns_.end()) {
     found =

@@ -33,7 +33,7 @@ class MemberWatch {
   MemberWatch(const MembershipConfig& config, const MemberTable& table) : config_(config), table_(table) {}
 
   // Returns the members to ask now. Call it once per alive interval.
-  std::vector<gossip::Peer> Due(base::SteadyTime now);
+  std::vector<spreading::Peer> Due(base::SteadyTime now);
   // Returns whether the member has been silent for so long that Due lists it each time.
   bool IsOverdue(const MemberRecord& member, base::SteadyTime now) const;
   // Notes a heartbeat that a foreign member has pushed itself. Returns whether its heartbeats come so regularly that it
@@ -57,7 +57,7 @@ class MemberWatch {
   };
 
   void AddDue(std::string_view organization, std::vector<const MemberRecord*>& members, base::SteadyTime now,
-              std::vector<gossip::Peer>& due);
+              std::vector<spreading::Peer>& due);
 
   const MembershipConfig& config_;
   const MemberTable& table_;

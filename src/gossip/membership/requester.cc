@@ -17,7 +17,7 @@ wire::Envelope Request(const wire::Envelope& self_information, std::uint64_t non
 }  // namespace
 
 Requester::Requester(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,
-                     const gossip::Peer& self, OwnAlive& own)
+                     const spreading::Peer& self, OwnAlive& own)
     : environment_(environment),
       comm_(comm),
       config_(config),
@@ -27,10 +27,10 @@ Requester::Requester(const base::Environment& environment, comm::Comm& comm, con
           "gossip_membership_requests_not_signed", "Membership requests abandoned because they could not be signed.")) {
 }
 
-void Requester::Ask(const std::vector<gossip::Peer>& peers, News news, std::uint64_t nonce) {
+void Requester::Ask(const std::vector<spreading::Peer>& peers, News news, std::uint64_t nonce) {
   std::vector<comm::RemotePeer> own_organization;
   std::vector<comm::RemotePeer> others;
-  for (const gossip::Peer& peer : peers) {
+  for (const spreading::Peer& peer : peers) {
     const Disclosure disclosure = Disclose(self_.organization, self_, peer);
     if (disclosure == Disclosure::kEverything) own_organization.push_back(peer.remote());
     if (disclosure == Disclosure::kWithoutSecret) others.push_back(peer.remote());
@@ -45,7 +45,7 @@ void Requester::Ask(const std::vector<gossip::Peer>& peers, News news, std::uint
   news == News::kFresh ? own_.Sign(std::move(send)) : own_.Current(std::move(send));
 }
 
-std::optional<wire::Envelope> Requester::RequestFor(const gossip::Peer& peer) const {
+std::optional<wire::Envelope> Requester::RequestFor(const spreading::Peer& peer) const {
   const Disclosure disclosure = Disclose(self_.organization, self_, peer);
   if (disclosure == Disclosure::kNothing || !own_.latest().is_signed()) return std::nullopt;
   return Request(disclosure == Disclosure::kEverything ? own_.latest() : own_.latest().WithoutSecret(), kRoutineNonce);
@@ -60,7 +60,7 @@ base::Handle Requester::Introduce(const comm::ConnectionInfo& remote, const base
   const base::Duration wait = std::max(config_.response_wait, kIntroductionRoundTrips * remote.round_trip);
   // The response may wait behind blocks that the peer has queued for this node while it was down.
   auto watch =
-      std::make_unique<gossip::TransferWatch>(environment_.executor, comm_, [](const comm::Arrival&) { return false; });
+      std::make_unique<spreading::TransferWatch>(environment_.executor, comm_, [](const comm::Arrival&) { return false; });
   base::Handle timer = watch->AwaitAnswer(remote.pki_id, wait, [this, nonce] { Finish(nonce, false); });
   introductions_[nonce] = {
       remote.pki_id, base::Handle([watch = std::move(watch), timer = std::move(timer)]() mutable { timer.Reset(); }),

@@ -24,15 +24,15 @@ inline constexpr std::uint64_t kRoutineNonce = 1;
 class Requester {
  public:
   Requester(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,
-            const gossip::Peer& self, OwnAlive& own);
+            const spreading::Peer& self, OwnAlive& own);
 
   // A message that nobody has seen yet makes the peer believe this node alive again; otherwise a young one will do.
   enum class News { kFresh, kYoung };
   // No answer is waited for. Peers to which not even this node may be disclosed are left out.
-  void Ask(const std::vector<gossip::Peer>& peers, News news, std::uint64_t nonce = kRoutineNonce);
+  void Ask(const std::vector<spreading::Peer>& peers, News news, std::uint64_t nonce = kRoutineNonce);
 
   // Returns a request with the last alive message, unless there is none or the peer may not be told of this one.
-  std::optional<wire::Envelope> RequestFor(const gossip::Peer& peer) const;
+  std::optional<wire::Envelope> RequestFor(const spreading::Peer& peer) const;
 
   // Asks the peer that was found at `endpoint`, of which no more is known; `done` gets true when its response has come,
   // false after `response_wait`, or later for a peer that is far or is sending other data. The internal endpoint is
@@ -53,7 +53,7 @@ class Requester {
   const base::Environment& environment_;
   comm::Comm& comm_;
   const MembershipConfig& config_;
-  const gossip::Peer& self_;
+  const spreading::Peer& self_;
   OwnAlive& own_;
   base::Counter& signing_failed_;
   std::map<std::uint64_t, Introduction> introductions_;  // by nonce

@@ -33,7 +33,7 @@ void Show(const wire::Envelope& envelope, Disclosure disclosure, std::vector<wir
 
 }  // namespace
 
-Responder::Responder(const base::Environment& environment, comm::Comm& comm, const gossip::Peer& self,
+Responder::Responder(const base::Environment& environment, comm::Comm& comm, const spreading::Peer& self,
                      const Roster& roster, AliveAdmission& admission, OwnAlive& own, Refusals& refusals,
                      OnAdmitted on_admitted, OnRefused on_refused)
     : environment_(environment),
@@ -48,7 +48,7 @@ Responder::Responder(const base::Environment& environment, comm::Comm& comm, con
 
 // ---- Requests
 
-void Responder::HandleRequest(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+void Responder::HandleRequest(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
   const auto refuse = [this](Refusal refusal) { refusals_.Count(Source::kRequest, refusal); };
   const wire::Envelope& information = message->message().As<wire::MembershipRequest>()->self_information;
   auto decoded = wire::DecodeMessage(information.payload());
@@ -58,7 +58,7 @@ void Responder::HandleRequest(const comm::ReceivedMessagePtr& message, const gos
   if (alive->membership.pki_id != message->connection().pki_id) return refuse(Refusal::kWrongSender);
 
   // The connection proves who asks, so that a known message needs no check before it is answered.
-  gossip::Peer requester{.pki_id = alive->membership.pki_id,
+  spreading::Peer requester{.pki_id = alive->membership.pki_id,
                          .endpoint = {},
                          .external_endpoint = alive->membership.endpoint,
                          .organization = message->connection().organization};
@@ -87,8 +87,8 @@ bool Responder::TakeFromBudget(const wire::PkiId& requester) {
   return ++answered_[requester] <= kAnswersPerPeer;
 }
 
-void Responder::Answer(const comm::ReceivedMessagePtr& message, const gossip::Peer& requester,
-                       const gossip::Ticket& ticket) {
+void Responder::Answer(const comm::ReceivedMessagePtr& message, const spreading::Peer& requester,
+                       const spreading::Ticket& ticket) {
   if (Disclose(self_.organization, self_, requester) == Disclosure::kNothing) {
     refusals_.Count(Source::kRequest, Refusal::kNotDisclosed);
     return comm_.CloseConn(requester.pki_id);
@@ -103,7 +103,7 @@ void Responder::Answer(const comm::ReceivedMessagePtr& message, const gossip::Pe
   }));
 }
 
-void Responder::Respond(const comm::ReceivedMessage& message, const gossip::Peer& requester,
+void Responder::Respond(const comm::ReceivedMessage& message, const spreading::Peer& requester,
                         const base::Result<wire::Envelope>& self) {
   if (!self) return refusals_.Count(Source::kRequest, Refusal::kSigning);
   const Disclosure own = Disclose(self_.organization, self_, requester);
@@ -124,7 +124,7 @@ void Responder::Respond(const comm::ReceivedMessage& message, const gossip::Peer
 
 // ---- Responses
 
-void Responder::HandleResponse(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+void Responder::HandleResponse(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
   // One at a time of each peer: else one peer could take all places of those in work for as long as it likes, and the
   // heartbeats of all others would wait.
   if (!read_from_.insert(message->connection().pki_id).second) {

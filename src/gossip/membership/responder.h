@@ -28,18 +28,18 @@ class Responder {
   using OnRefused =
       std::function<void(const wire::PkiId& sender, const wire::Envelope& envelope, const wire::AliveMessage& alive)>;
 
-  Responder(const base::Environment& environment, comm::Comm& comm, const gossip::Peer& self, const Roster& roster,
+  Responder(const base::Environment& environment, comm::Comm& comm, const spreading::Peer& self, const Roster& roster,
             AliveAdmission& admission, OwnAlive& own, Refusals& refusals, OnAdmitted on_admitted,
             OnRefused on_refused = {});
 
-  void HandleRequest(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
-  void HandleResponse(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
+  void HandleRequest(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
+  void HandleResponse(const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket);
 
  private:
   // A response whose elements are looked at in slices, so that a huge one does not hold the node.
   struct Reading {
     comm::ReceivedMessagePtr message;
-    gossip::Ticket ticket;
+    spreading::Ticket ticket;
     std::size_t next = 0;      // alive entries, then dead ones
     wire::PkiId last{};        // the previous element's; all zero: none yet
     std::size_t checking = 0;  // elements whose signatures are being checked
@@ -48,8 +48,8 @@ class Responder {
 
   // False if the peer has had its answers of this period.
   bool TakeFromBudget(const wire::PkiId& requester);
-  void Answer(const comm::ReceivedMessagePtr& message, const gossip::Peer& requester, const gossip::Ticket& ticket);
-  void Respond(const comm::ReceivedMessage& message, const gossip::Peer& requester,
+  void Answer(const comm::ReceivedMessagePtr& message, const spreading::Peer& requester, const spreading::Ticket& ticket);
+  void Respond(const comm::ReceivedMessage& message, const spreading::Peer& requester,
                const base::Result<wire::Envelope>& self);
   void Read(const std::shared_ptr<Reading>& reading);
   // Whether its signature is being checked.
@@ -57,7 +57,7 @@ class Responder {
 
   const base::Environment& environment_;
   comm::Comm& comm_;
-  const gossip::Peer& self_;
+  const spreading::Peer& self_;
   const Roster& roster_;
   AliveAdmission& admission_;
   OwnAlive& own_;

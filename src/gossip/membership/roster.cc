@@ -44,7 +44,7 @@ MemberTable::Change Roster::See(const Sighting& sighting) {
   const MemberTable::Change change = table_.See(sighting, environment_.executor.Now());
   if (change == MemberTable::Change::kRefreshed) return change;
   const MemberRecord& member = *table_.Find(sighting.alive.membership.pki_id);
-  const gossip::Peer& peer = member.peer;
+  const spreading::Peer& peer = member.peer;
   switch (change) {
     case MemberTable::Change::kRefreshed:
       break;

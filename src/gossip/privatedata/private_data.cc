@@ -5,7 +5,7 @@
 namespace grapevine::privatedata {
 
 void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string& channel,
-                                const PrivateDataLimits& limits) {
+                                const privatestore::PrivateDataLimits& limits) {
   const bool pulls = config_.pull_retry_threshold > base::Duration::zero();
   if (!pulls) config_.waits_one_round = true;
   const base::Duration patience = pulls || config_.reconciliation_enabled ? listener_wait() : base::Duration::zero();
@@ -34,7 +34,7 @@ base::SteadyTime PrivateData::WaitEnd(std::uint64_t end, base::SteadyTime since)
   return std::clamp(table.LastArrival(table.SkipGap(end)), since, since + block_wait()) + block_wait();
 }
 
-const SetPlace* PrivateData::FindAwaited() const {
+const privatestore::SetPlace* PrivateData::FindAwaited() const {
   return collector_ ? collector_->table().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
 }
 
@@ -43,7 +43,7 @@ bool PrivateData::IsPending(std::uint64_t block) const {
 }
 
 // A read of one set also waits for the first attempt to reconcile it. Queries do not, because that can go on for hours.
-bool PrivateData::IsLate(const CollectionName& collection, const state::Version& first,
+bool PrivateData::IsLate(const privatestore::CollectionName& collection, const state::Version& first,
                          const state::Version& last) const {
   const MissingTable& table = collector_->table();
   const auto* set = table.Find({last.block, last.transaction, collection.first, collection.second});
@@ -97,7 +97,7 @@ class PrivateData::ReadWait {
   base::Handle timer_;
 };
 
-std::optional<base::Handle> PrivateData::AwaitSets(CollectionName collection, state::Version first, state::Version last,
+std::optional<base::Handle> PrivateData::AwaitSets(privatestore::CollectionName collection, state::Version first, state::Version last,
                                                    std::function<void(const base::Result<void>&)> done) {
   auto is_late = [this, collection = std::move(collection), first, last] { return IsLate(collection, first, last); };
   if (!collector_ || !is_late()) return std::nullopt;

@@ -43,7 +43,7 @@ struct PrivateDataParts {
   FindUndefinedCollection is_undefined = {};
   // Gives access to the validated chain. If it is empty, pushed sets are only kept in the transient store until their
   // retention ends; nothing is committed or fetched.
-  follower::GetJudgedState chain = {};
+  committer::GetStateView chain = {};
   std::weak_ptr<const void>* previous_store = nullptr;  // see SetWriterParts
   // Returns a height from which on no stored block changes a collection. If this is empty, the ledger's height counts.
   std::function<std::uint64_t()> collections_height = {};
@@ -66,7 +66,7 @@ class PrivateData {
   static constexpr base::Duration kDefaultListenerWait = std::chrono::seconds(5);
 
   PrivateData(const base::Environment& environment, PrivateDataParts parts, const std::string& channel,
-              const PrivateDataConfig& config, PrivateDataLimits limits = {})
+              const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits = {})
       : ledger_(parts.ledger),
         config_(config),
         reader_(parts.index, channel, readers_),
@@ -111,7 +111,7 @@ class PrivateData {
   // Builds these indexes of rich queries in the background, and removes all others. Until the first call the stored
   // ones are kept. A collection's old indexes go only once its new ones are complete. An element that names only a
   // chaincode stands for indexes that are not known yet, so its collections keep all that they have.
-  void KeepIndexes(std::vector<IndexedCollection> indexes) { writer_.KeepIndexes(std::move(indexes)); }
+  void KeepIndexes(std::vector<privatestore::IndexedCollection> indexes) { writer_.KeepIndexes(std::move(indexes)); }
 
   // Pushes an endorsed transaction's private writes to other members of their collections, and keeps them in the
   // transient store until the transaction is committed. `height` is the ledger height at which it was simulated.
@@ -133,7 +133,7 @@ class PrivateData {
   // Returns until when the blocks below `end` wait, if the last was validated at `since`. Arriving data prolongs that.
   base::SteadyTime WaitEnd(std::uint64_t end, base::SteadyTime since) const;
   // Returns the oldest set that is awaited, or null. It is valid until the end of the event.
-  const SetPlace* FindAwaited() const;
+  const privatestore::SetPlace* FindAwaited() const;
   // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
   bool HasUnasked(std::uint64_t height) const { return collector_ && collector_->HasUnasked(height); }
   // Asks the reachable members for all missing sets without the pause before the next round, unless reconciliation is
@@ -146,7 +146,7 @@ class PrivateData {
   // `first` to `last`, both included, wrote to the collection is awaited. Returns nullopt if none is. Otherwise `done`
   // runs once, in a later event, with kUnavailable if this peer's own store has not processed their blocks. Destroying
   // the handle cancels the wait, and the handle may outlive this object.
-  std::optional<base::Handle> AwaitSets(CollectionName collection, state::Version first, state::Version last,
+  std::optional<base::Handle> AwaitSets(privatestore::CollectionName collection, state::Version first, state::Version last,
                                         std::function<void(const base::Result<void>&)> done);
 
   // Returns how long an event listener waits for the missing data of a new block.
@@ -160,19 +160,19 @@ class PrivateData {
   // Lets queries and listeners go on without the collection's missing values of blocks below `end`, which are still
   // asked for. `done` runs once, in a later event, unless this object is destroyed first. It gets the errors of the
   // store.
-  void AcceptLoss(const CollectionName& collection, std::uint64_t end, SetWriter::Done done) {
+  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end, privatestore::SetWriter::Done done) {
     writer_.AcceptLoss(collection, end, std::move(done));
   }
 
   // Returns how much the transient store holds: sets that were pushed and are not known to be committed.
-  const StoreUse& use() const { return writer_.use(); }
+  const privatestore::StoreUse& use() const { return writer_.use(); }
   // Returns the statistics of committed private data, by collection.
-  const CollectionUses& collections() const { return writer_.collections(); }
+  const privatestore::CollectionUses& collections() const { return writer_.collections(); }
   // Returns the height below which the store has processed all blocks: their sets are stored or noted as missing.
   std::uint64_t gathered_to() const { return writer_.gathered_to(); }
   // Returns the state of the store, including the number of missing sets.
-  const StoreHealth& health() const { return writer_.health(); }
-  Unerased unerased() const { return writer_.unerased(); }
+  const privatestore::StoreHealth& health() const { return writer_.health(); }
+  privatestore::Unerased unerased() const { return writer_.unerased(); }
   // Reports that the store was damaged, and now holds only what could be recovered.
   void StoreWasRepaired() { writer_.Suspect(); }
   // Sets the single observer, which runs in a later event when the stored sets, the missing sets or gathered_to() may
@@ -181,7 +181,7 @@ class PrivateData {
   // Adds a further such observer, until the handle is destroyed.
   base::Handle Observe(std::function<void()> changed) { return changes_.Add(std::move(changed)); }
   // Returns a reader of the committed private data. Any thread may use it for as long as the index exists.
-  CommittedReader reader() const { return reader_; }
+  privatestore::CommittedReader reader() const { return reader_; }
   // These return null if there is no validated chain. The companion finds the private data that is sent along with
   // blocks in state transfer, and asked() describes the peers that were asked for missing sets.
   BlockCompanion* companion() { return companion_ ? &*companion_ : nullptr; }
@@ -190,18 +190,18 @@ class PrivateData {
  private:
   class ReadWait;
 
-  void StartFetching(const PrivateDataParts& parts, const std::string& channel, const PrivateDataLimits& limits);
-  bool IsLate(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
+  void StartFetching(const PrivateDataParts& parts, const std::string& channel, const privatestore::PrivateDataLimits& limits);
+  bool IsLate(const privatestore::CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
   const ledger::Ledger& ledger_;
-  PrivateDataConfig config_;
-  std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
-  CommittedReader reader_;
-  StoreWorkers workers_;
+  privatestore::PrivateDataConfig config_;
+  std::shared_ptr<privatestore::ReaderHeights> readers_ = std::make_shared<privatestore::ReaderHeights>();
+  privatestore::CommittedReader reader_;
+  privatestore::StoreWorkers workers_;
   const base::Environment environment_;
   base::Observers<> changes_;
   base::Handle change_;
-  SetWriter writer_;
+  privatestore::SetWriter writer_;
   PushReceiver receiver_;
   SetResponder responder_;
   SetDistributor distributor_;

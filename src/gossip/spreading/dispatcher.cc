@@ -1,6 +1,6 @@
 #include "spreading/dispatcher.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 base::Handle Dispatcher::Add(std::size_t type, const std::string& channel, Handler handler) {
   auto added = std::make_shared<Handler>(std::move(handler));
@@ -27,4 +27,4 @@ void Dispatcher::Dispatch(const comm::ReceivedMessagePtr& message) const {
   }
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -16,7 +16,7 @@
 #include "comm/received_message.h"
 #include "wire/message.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // Finds the handler of a message by its type and channel: nobody else is asked, however many channels there are. One
 // executor.
@@ -52,4 +52,4 @@ class Dispatcher final : public comm::Recipient<comm::ReceivedMessagePtr> {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -5,7 +5,7 @@
 
 #include "base/inspection.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 Emitter::Emitter(base::Environment environment, EmitterConfig config, Route route)
     : environment_(std::move(environment)),
@@ -72,4 +72,4 @@ void Emitter::Emit() {
   pending_ = std::move(batch);
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

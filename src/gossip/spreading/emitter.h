@@ -12,7 +12,7 @@
 #include "wire/envelope.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 class Candidates;
 
@@ -86,4 +86,4 @@ class Emitter {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

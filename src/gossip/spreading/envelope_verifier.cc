@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 EnvelopeVerifier::EnvelopeVerifier(base::Environment environment, msp::IdentityMapper& mapper,
                                    msp::MessageCrypto& crypto)
@@ -94,4 +94,4 @@ void EnvelopeVerifier::FailSoon(base::ErrorCode code, const char* message, Done 
       lifetime_.Guard([code, message, done = std::move(done)] { done(base::Fail(code, "{}", message)); }));
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

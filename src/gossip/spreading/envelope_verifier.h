@@ -14,7 +14,7 @@
 #include "wire/envelope.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // One executor. Callers repeat their acceptance test in `done`: the world may have changed meanwhile. Verdicts of
 // signatures seen before come from the crypto's cache; this class joins equal requests that are under way.
@@ -75,4 +75,4 @@ class EnvelopeVerifier {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

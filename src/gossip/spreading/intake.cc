@@ -7,7 +7,7 @@
 #include "base/inspection.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::Recipient<comm::ReceivedMessagePtr> {
   static constexpr char kHeld[] = "gossip messages in progress";
@@ -84,4 +84,4 @@ Intake::Intake(base::Metrics& metrics, comm::AcceptedMessages messages, IntakeCo
 
 std::size_t Intake::in_work() const { return state_->in_work; }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

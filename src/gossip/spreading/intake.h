@@ -8,7 +8,7 @@
 #include "base/metrics.h"
 #include "comm/comm.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // A ticket marks a message as being processed. A handler that finishes with the message later, for example after a
 // signature check, keeps a copy. The message stops counting against the limits when the last copy is destroyed.
@@ -44,4 +44,4 @@ class Intake {
   std::shared_ptr<State> state_;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -11,7 +11,7 @@
 #include "base/executor.h"
 #include "wire/message.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // Keeps, per key, the value with the greatest timestamp; equal or older ones are refused, also for as long again after
 // the value has expired, so that replays stay out. Never more than `capacity` keys: the one stored longest ago
@@ -132,4 +132,4 @@ std::vector<std::pair<Key, const Value*>> LatestStore<Key, Value>::List() const 
   return list;
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

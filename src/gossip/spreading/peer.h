@@ -7,7 +7,7 @@
 #include "comm/remote_peer.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 struct Peer {
   wire::PkiId pki_id;
@@ -19,4 +19,4 @@ struct Peer {
   comm::RemotePeer remote() const { return {endpoint, pki_id}; }
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -11,7 +11,7 @@
 #include "spreading/peer.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // One executor. Implemented by membership::Discovery; tests have a given one.
 class PeerView {
@@ -38,4 +38,4 @@ inline bool HasSettled(base::SteadyTime unchanged_since, base::SteadyTime now) {
   return now - unchanged_since >= kSettledAfter;
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -11,7 +11,7 @@
 
 #include "base/inspection.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 // This many timed-out requests still accept their update. Block repair sends about one request a second.
@@ -370,4 +370,4 @@ void PullEngine::Expire() {
   ArmExpiry();
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -22,7 +22,7 @@
 #include "wire/message.h"
 #include "wire/tag.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 struct PullConfig {
   base::Duration pull_interval = std::chrono::seconds(4);  // peer.gossip.pullInterval
@@ -141,4 +141,4 @@ class PullEngine {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

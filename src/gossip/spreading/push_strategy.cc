@@ -5,7 +5,7 @@
 
 #include "base/mix_bits.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 namespace {
 
@@ -189,4 +189,4 @@ bool IsSponsor(const wire::PkiId& self, const Candidates& others, base::ByteView
 
 std::unique_ptr<PushStrategy> MakeRingPush(RingConfig config) { return std::make_unique<RingPush>(config); }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -13,7 +13,7 @@
 #include "base/random.h"
 #include "spreading/peer_view.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 enum class PushKind { kRing, kRandom };
 
@@ -78,4 +78,4 @@ bool IsSponsor(const wire::PkiId& self, const Candidates& others, base::ByteView
 // Returns whether the candidate is at the top of a tree, so that it is no forwarding peer's essential target.
 bool IsTop(const wire::PkiId& self, const Candidates& candidates, base::ByteView key, std::size_t index);
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 void RequestBudget::Answered(const Mark& mark, std::uint64_t items, std::uint64_t bytes, base::SteadyTime now,
                              base::Duration round_trip) {
@@ -28,4 +28,4 @@ void RequestBudget::Answered(const Mark& mark, std::uint64_t items, std::uint64_
   items_ = std::max(in_flight, kLeastBytesInFlight) / item_bytes_ + 1;
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -5,7 +5,7 @@
 
 #include "base/executor.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // Says how many items, blocks or private data sets, may be requested and unanswered: as many as arrive in a few seconds
 // and round trips. It counts all sources together, because they share the requester's line. A plain data structure.
@@ -37,4 +37,4 @@ class RequestBudget {
   std::uint64_t item_bytes_ = 0;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

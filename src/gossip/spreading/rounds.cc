@@ -2,7 +2,7 @@
 
 #include "spreading/peer_view.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 // Participants that may have common moments: a node in a hundred channels does not ask one peer for everything at once.
@@ -65,4 +65,4 @@ void Rounds::Begin(std::uint64_t id, base::SteadyTime common_moment) {
   round(random, !suspicious && IsSettled());
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -9,7 +9,7 @@
 
 #include "base/environment.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // The rounds of everything that a node pulls regularly: members, identities, a channel's state infos and blocks.
 //
@@ -63,4 +63,4 @@ class Rounds {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

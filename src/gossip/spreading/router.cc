@@ -8,7 +8,7 @@
 #include "base/inspection.h"
 #include "spreading/select_peers.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 // Returns the same name as wire::TypeName.
@@ -263,4 +263,4 @@ void Router::Drop(EmissionKind kind, const char* reason) {
       .Add();
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -17,7 +17,7 @@
 #include "spreading/peer_view.h"
 #include "spreading/push_strategy.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // What routing must know of the channels of this node.
 class ChannelDirectory {
@@ -115,4 +115,4 @@ class Router {
   std::array<base::Counter*, 4> pushes_{};  // by EmissionKind
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

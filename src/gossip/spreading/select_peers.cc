@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 std::vector<const Peer*> SelectPeers(base::Random& random, std::size_t count, const std::vector<Peer>& candidates,
                                      const std::function<bool(const Peer&)>& matches) {
@@ -31,4 +31,4 @@ std::vector<const Peer*> SelectPeers(base::Random& random, std::size_t count, co
   return chosen;
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

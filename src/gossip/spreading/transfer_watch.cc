@@ -4,7 +4,7 @@
 
 #include "base/inspection.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 using namespace std::chrono_literals;  // NOLINT: the times below
@@ -203,4 +203,4 @@ void TransferWatch::EndTrial(bool challenger_wins) {
   trial_.reset();
 }
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

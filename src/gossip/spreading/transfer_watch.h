@@ -15,7 +15,7 @@
 #include "comm/arrival.h"
 #include "comm/comm.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 // Watches one kind of data: the blocks of a channel, or its private data. While such data arrives, requests do not time
 // out and no second copy is requested. A sender may be slow on purpose, so a long wait leads to a trial: one other peer
@@ -110,4 +110,4 @@ class TransferWatch {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

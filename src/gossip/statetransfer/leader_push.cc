@@ -57,7 +57,7 @@ void LeaderPush::Push(std::uint64_t number, const msp::Block& block) {
 
 std::optional<std::uint64_t> LeaderPush::FindHighestSibling(const channel::Channel& joined) const {
   std::optional<std::uint64_t> highest;
-  for (const gossip::Peer& peer : parts_.gossip.Peers()) {
+  for (const spreading::Peer& peer : parts_.gossip.Peers()) {
     if (parts_.gossip.IsInMyOrg(peer)) highest = std::max(highest, joined.HeightOf(peer.pki_id));
   }
   return highest;
@@ -100,7 +100,7 @@ void LeaderPush::UpdateDue() {
 bool LeaderPush::AddFollowers(channel::Channel& joined) {
   UpdateDue();
   bool has_any = false;
-  for (const gossip::Peer& peer : parts_.gossip.Peers()) {
+  for (const spreading::Peer& peer : parts_.gossip.Peers()) {
     const auto height = parts_.gossip.IsInMyOrg(peer) ? joined.HeightOf(peer.pki_id) : std::nullopt;
     if (!height || *height < due_ - std::min(due_, kFabricWindowBlocks) || given_up_.contains(peer.pki_id)) continue;
     const std::uint64_t mark = channel::NonceOf(joined.state_infos().Find(peer.pki_id)) & channel::kMarkBits;

@@ -112,14 +112,14 @@ void PacedSender::ReadStateInfos() {
   if (followers_.empty()) return;
   channel::Channel* const joined = parts_.gossip.FindChannel(parts_.channel);
   if (joined == nullptr || joined->left()) return Clear();
-  const std::vector<gossip::Peer>& alive = parts_.gossip.Peers();
+  const std::vector<spreading::Peer>& alive = parts_.gossip.Peers();
   std::erase_if(followers_, [&](const auto& entry) {
     return !joined->IsEligible(entry.first) ||
-           !std::ranges::binary_search(alive, entry.first, {}, &gossip::Peer::pki_id);
+           !std::ranges::binary_search(alive, entry.first, {}, &spreading::Peer::pki_id);
   });
   for (auto& [peer, follower] : followers_) {
     const channel::ChannelMember* member = joined->state_infos().Find(peer);
-    follower.endpoint = std::ranges::lower_bound(alive, peer, {}, &gossip::Peer::pki_id)->endpoint;
+    follower.endpoint = std::ranges::lower_bound(alive, peer, {}, &spreading::Peer::pki_id)->endpoint;
     Raise(follower, member->properties.ledger_height);
     const auto in_flight = static_cast<std::uint64_t>(parts_.gossip.comm().RoundTrip(peer) / kRoundTripPerBlock);
     follower.lead =

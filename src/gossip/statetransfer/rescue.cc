@@ -52,7 +52,7 @@ void Rescue::ReadStateInfos() {
   if (joined == nullptr || joined->left()) return siblings_.clear();
   std::erase_if(siblings_, [&](const auto& entry) { return joined->state_infos().Find(entry.first) == nullptr; });
   for (auto& [id, sibling] : siblings_) sibling.is_present = false;
-  for (const gossip::Peer& peer : parts_.gossip.Peers()) {
+  for (const spreading::Peer& peer : parts_.gossip.Peers()) {
     const auto height = parts_.gossip.IsInMyOrg(peer) ? joined->HeightOf(peer.pki_id) : std::nullopt;
     if (height.value_or(0) == 0) continue;
     const channel::ChannelMember* member = joined->state_infos().Find(peer.pki_id);

@@ -62,7 +62,7 @@ StateTransfer::StateTransfer(base::Environment environment, StateTransferParts p
       if (height > parts_.blocks.next()) CheckSoon();
     }));
   } else {
-    transfers_ = std::make_shared<gossip::TransferWatch>(environment_.executor, parts_.gossip.comm(),
+    transfers_ = std::make_shared<spreading::TransferWatch>(environment_.executor, parts_.gossip.comm(),
                                                          [](const comm::Arrival&) { return false; });
   }
   observers_.push_back(parts_.gossip.membership().OnChange([this] { CheckSoon(); }));
@@ -141,7 +141,7 @@ void StateTransfer::Begin() {
     postponed_.clear();
     failures_.clear();
     far_budgets_.clear();
-    budget_ = gossip::RequestBudget(limits_.first_request_blocks);
+    budget_ = spreading::RequestBudget(limits_.first_request_blocks);
   }
   goal_ = sources_.highest();
 }
@@ -273,7 +273,7 @@ bool StateTransfer::AskForMore() {
     return false;
   }
   if (ShouldWait()) {
-    StepLater(gossip::TransferWatch::kLookInterval);
+    StepLater(spreading::TransferWatch::kLookInterval);
     return false;
   }
   const Failures& failures = failures_[range->first];
@@ -287,7 +287,7 @@ bool StateTransfer::AskForMore() {
   });
   if (!choice) {
     if (const auto free = sources_.FreeAt(range->first, now)) {
-      StepLater(*free > now ? *free - now : gossip::TransferWatch::kLookInterval);
+      StepLater(*free > now ? *free - now : spreading::TransferWatch::kLookInterval);
     }
     return false;  // Without a timer, this waits until a peer that has the block appears.
   }

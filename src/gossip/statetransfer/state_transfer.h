@@ -63,10 +63,10 @@ class StateTransfer {
   struct Request {
     BlockRange range;
     wire::PkiId peer;
-    gossip::RequestBudget::Mark mark;
+    spreading::RequestBudget::Mark mark;
     bool answered = false;                      // The response has arrived, and its sender is being checked.
     base::Handle step;                          // first the timeout, then the check of the sender
-    gossip::RequestBudget::Mark source_mark{};  // the same mark in a distant peer's own budget
+    spreading::RequestBudget::Mark source_mark{};  // the same mark in a distant peer's own budget
   };
   // A received block that waits for the sink to verify it.
   struct Offered {
@@ -132,11 +132,11 @@ class StateTransfer {
   base::LogLimit log_limit_;
 
   Sources sources_;
-  std::shared_ptr<gossip::TransferWatch> transfers_;  // shared with the channel; null if state transfer is disabled
+  std::shared_ptr<spreading::TransferWatch> transfers_;  // shared with the channel; null if state transfer is disabled
   // This limits the blocks in flight, and adapts to the measured rate.
-  gossip::RequestBudget budget_;
+  spreading::RequestBudget budget_;
   base::Duration round_trip_{};                               // to the peer that last sent blocks
-  std::map<wire::PkiId, gossip::RequestBudget> far_budgets_;  // one for each distant peer that this transfer has asked
+  std::map<wire::PkiId, spreading::RequestBudget> far_budgets_;  // one for each distant peer that this transfer has asked
   BlockPlan plan_;
   std::uint64_t goal_ = 0;  // the height to reach, or 0 while no transfer is running
   // This holds the requests in flight, by nonce.

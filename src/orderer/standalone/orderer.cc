@@ -8,7 +8,7 @@
 #include "msp/signer.h"
 #include "rpc/socket.h"
 
-namespace grapevine::runtime {
+namespace grapevine::standalone {
 
 using base::ErrorCode;
 using base::Fail;
@@ -21,7 +21,7 @@ constexpr base::Duration kAdminConnectionTime = std::chrono::seconds(60);
 // A web site whose name leads to this machine could otherwise read the ledger, unless the port has TLS.
 bool AsksForBlockUnderForeignName(const base::HttpRequest& request) {
   const auto host = request.headers.find("host");
-  return request.path.contains("/blocks/") && host != request.headers.end() && !IsLoopbackName(host->second) &&
+  return request.path.contains("/blocks/") && host != request.headers.end() && !runtime::IsLoopbackName(host->second) &&
          host->second != request.server;
 }
 
@@ -48,17 +48,17 @@ void AnswerHealthCheck(std::unique_ptr<base::UnaryCall> call) {
 
 }  // namespace
 
-Orderer::Orderer(PeerHost host, OrdererOptions options)
+Orderer::Orderer(runtime::PeerHost host, OrdererOptions options)
     : host_(host), options_(std::move(options)), random_(SeedForNonces()) {}
 
-Result<std::unique_ptr<Orderer>> Orderer::Open(PeerHost host, OrdererOptions options) {
+Result<std::unique_ptr<Orderer>> Orderer::Open(runtime::PeerHost host, OrdererOptions options) {
   std::unique_ptr<Orderer> orderer(new Orderer(host, std::move(options)));
   GRAPEVINE_TRY(orderer->Start());
   return orderer;
 }
 
 Result<void> Orderer::Start() {
-  const auto local = msp::LoadLocalMsp(options_.msp, options_.msp_id, kLocalMspVersion, host_.loop.WallNow());
+  const auto local = msp::LoadLocalMsp(options_.msp, options_.msp_id, runtime::kLocalMspVersion, host_.loop.WallNow());
   if (!local) return base::Wrap(local.error(), "the orderer's MSP");
   for (const std::string& warning : local->warnings) log_.Warn("{}", warning);
   if (!options_.tls_certificate.empty() || !options_.tls_key.empty()) {
@@ -108,7 +108,7 @@ Result<void> Orderer::ListenForAdmins() {
                 address);
   }
   static constexpr base::Listener kListener = base::Listener::kOrdererAdmin;
-  const auto serve = [this, is_secure](base::HttpRequest request, HttpServer::Respond respond) {
+  const auto serve = [this, is_secure](base::HttpRequest request, runtime::HttpServer::Respond respond) {
     if (!is_secure && AsksForBlockUnderForeignName(request)) {
       respond(RefuseForeignName());
       return base::Handle();
@@ -117,7 +117,7 @@ Result<void> Orderer::ListenForAdmins() {
     if (base::FindAccessRule(kListener, request.path) == nullptr) request.path.clear();
     return participation_->Serve(request, std::move(respond));
   };
-  auto admin = HttpServer::Listen(host_.loop,
+  auto admin = runtime::HttpServer::Listen(host_.loop,
                                   {.listen_address = address,
                                    .identity = is_secure ? tls_ : nullptr,
                                    .client_authorities = options_.admin_client_authorities,
@@ -137,7 +137,7 @@ Result<void> Orderer::OpenFolder() {
   auto lock = host_.files.LockFolder(folder);
   if (!lock) return base::Wrap(lock.error(), "the orderer's data folder");
   lock_ = std::move(*lock);
-  auto index = LevelDbIndex::Open(folder + "/index");
+  auto index = runtime::LevelDbIndex::Open(folder + "/index");
   if (!index) return base::Wrap(index.error(), "the orderer's data folder");
   index_ = std::move(*index);
   if (!index_->discarded().empty()) log_.Warn("the block index is built again: {}", index_->discarded());
@@ -171,4 +171,4 @@ std::uint64_t Orderer::height(const std::string& channel) const {
   return chain == nullptr ? 0 : chain->height();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::standalone

@@ -20,7 +20,7 @@
 #include "rpc/server.h"
 #include "runtime/real_peer.h"
 
-namespace grapevine::runtime {
+namespace grapevine::standalone {
 
 struct OrdererOptions {
   std::string msp_id = {};
@@ -48,7 +48,7 @@ class Orderer {
  public:
   // Opens the data folder and the ports, and serves as soon as the loop runs. It blocks on the disk. Errors name the
   // folder, address or certificate that is wrong.
-  static base::Result<std::unique_ptr<Orderer>> Open(PeerHost host, OrdererOptions options);
+  static base::Result<std::unique_ptr<Orderer>> Open(runtime::PeerHost host, OrdererOptions options);
   Orderer(const Orderer&) = delete;
   Orderer& operator=(const Orderer&) = delete;
 
@@ -69,7 +69,7 @@ class Orderer {
   base::Metrics& metrics() { return metrics_; }
 
  private:
-  Orderer(PeerHost host, OrdererOptions options);
+  Orderer(runtime::PeerHost host, OrdererOptions options);
   base::Result<void> Start();
   base::Result<void> Listen();
   base::Result<void> ListenForAdmins();
@@ -77,20 +77,20 @@ class Orderer {
   base::Result<void> Serve(const msp::LocalMsp& local);
 
   // The order of the members matters: jobs end before the index and the folder are given back.
-  PeerHost host_;
+  runtime::PeerHost host_;
   const OrdererOptions options_;
   base::Metrics metrics_;
   base::Random random_;
   base::Logger log_{&host_.log, "orderer"};
   std::shared_ptr<const rpc::TlsIdentity> tls_;  // null: plaintext
   std::unique_ptr<base::FolderLock> lock_;
-  std::unique_ptr<LevelDbIndex> index_;
-  TrackedWorkers workers_{host_.workers};
+  std::unique_ptr<runtime::LevelDbIndex> index_;
+  runtime::TrackedWorkers workers_{host_.workers};
   std::unique_ptr<rpc::GrpcServer> server_;
   base::Handle health_;
   std::unique_ptr<ordering::OrderingService> service_;
   std::optional<ordering::Participation> participation_;
-  std::unique_ptr<HttpServer> admin_;
+  std::unique_ptr<runtime::HttpServer> admin_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::standalone

@@ -31,10 +31,10 @@ using delivery::AddressOverride;
 using delivery::DeliverClientConfig;
 using delivery::DelivererPolicy;
 using election::ElectionConfig;
-using privatedata::PrivateDataConfig;
+using privatestore::PrivateDataConfig;
 using statetransfer::StateTransferConfig;
 
-// Whether and how transactions are judged.
+// Whether and how transactions are validated.
 struct ValidationConfig {
   bool enabled = true;
   std::string state_database = "goleveldb";  // or CouchDB: what all peers of the channels have

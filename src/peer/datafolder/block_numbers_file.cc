@@ -7,7 +7,7 @@
 
 #include "ledger/chain_start.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Fail;
@@ -43,4 +43,4 @@ Result<void> WriteBlockNumbers(base::FileSystem& files, const std::string& folde
   return ledger::WriteFileOnce(files, folder, name, text);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

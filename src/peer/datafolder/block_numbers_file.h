@@ -9,7 +9,7 @@
 #include "base/files.h"
 #include "base/result.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // A missing file has no numbers. Fails with kCorrupt if a line is not a number.
 base::Result<std::set<std::uint64_t>> ReadBlockNumbers(base::FileSystem& files, const std::string& folder,
@@ -18,4 +18,4 @@ base::Result<std::set<std::uint64_t>> ReadBlockNumbers(base::FileSystem& files, 
 base::Result<void> WriteBlockNumbers(base::FileSystem& files, const std::string& folder, const std::string& name,
                                      const std::set<std::uint64_t>& blocks);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

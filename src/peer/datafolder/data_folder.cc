@@ -25,7 +25,7 @@
 #include "datafolder/data_folder_check.h"
 #include "datafolder/snapshot_ledger.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -51,15 +51,15 @@ constexpr std::size_t kMaxDeletions = 10'000;  // index entries deleted at a tim
 // Keeps a channel's private data away from another network with the same channel name.
 // Fails with kInvalid if `private_data` remembers transactions from before the snapshot, and the snapshot has none of
 // them. Also returns the errors of reading the snapshot. It blocks on the disk; any thread may call it.
-base::Result<void> RefuseForeignSnapshot(const follower::SnapshotSource& snapshot, base::KeyValueIndex& private_data) {
-  GRAPEVINE_ASSIGN(const auto& info, follower::ReadSnapshotInfo(snapshot));
+base::Result<void> RefuseForeignSnapshot(const committer::SnapshotSource& snapshot, base::KeyValueIndex& private_data) {
+  GRAPEVINE_ASSIGN(const auto& info, committer::ReadSnapshotInfo(snapshot));
   // The snapshot may be that of sets which an earlier mistake has hidden.
-  if (privatedata::EarlierSets(private_data, info.channel).FindBlock(0).value_or(std::nullopt)) return {};
+  if (privatestore::EarlierSets(private_data, info.channel).FindBlock(0).value_or(std::nullopt)) return {};
   // An unreadable store does not prevent the join, which destroys nothing.
-  const auto samples = privatedata::CommittedReader(private_data, info.channel).ListSamples(info.last_block + 1);
+  const auto samples = privatestore::CommittedReader(private_data, info.channel).ListSamples(info.last_block + 1);
   if (!samples || samples->empty()) return {};
   GRAPEVINE_ASSIGN(auto&& ids,
-                   follower::SnapshotFileReader::Open(snapshot, std::string(follower::kTransactionIdsPair) + ".data"));
+                   committer::SnapshotFileReader::Open(snapshot, std::string(committer::kTransactionIdsPair) + ".data"));
   for (auto more = ids.HasMore(); !more || *more; more = ids.HasMore()) {
     if (!more) return std::unexpected(more.error());
     GRAPEVINE_ASSIGN(const auto& id, ids.ReadBytes());
@@ -121,7 +121,7 @@ Result<void> DataFolder::Prepare() {
   GRAPEVINE_TRY(RestoreBackup(files_, folder_));
   GRAPEVINE_TRY(RemoveDrafts());
   MoveStates();
-  GRAPEVINE_ASSIGN(auto&& index, LevelDbIndex::Open(folder_ + "/ledgersData/chains/index"));
+  GRAPEVINE_ASSIGN(auto&& index, runtime::LevelDbIndex::Open(folder_ + "/ledgersData/chains/index"));
   discarded_index_ = index->discarded();
   index_ = std::move(index);
   return FinishRemovals();
@@ -150,8 +150,8 @@ void DataFolder::MoveStates() {
 Result<void> DataFolder::RemoveDrafts() {
   GRAPEVINE_ASSIGN(const auto& names, files_.List(chains_folder()));
   for (const std::string& name : names) {
-    if (!name.ends_with(kDraftEnd)) continue;
-    if (const auto removed = RemoveFolder(LedgerFolder(name)); !removed) LeaveOver(removed.error());
+    if (!name.ends_with(runtime::kDraftEnd)) continue;
+    if (const auto removed = runtime::RemoveFolder(LedgerFolder(name)); !removed) LeaveOver(removed.error());
   }
   return {};
 }
@@ -227,14 +227,14 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
 
 // The blocks that take the place of lost ones come from the network, with any codes in them.
 Result<void> DataFolder::DistrustReplacedBlocks(const ledger::BlockStore& store) {
-  GRAPEVINE_ASSIGN(const auto& height, follower::ReadTrustedHeight(store.reader()));
+  GRAPEVINE_ASSIGN(const auto& height, committer::ReadTrustedHeight(store.reader()));
   const std::string folder = LedgerFolder(store.channel());
   if (height > 0) {
     // A full disk must not prevent the start. The scrub and each repair try again.
-    static_cast<void>(follower::RenewTrustedBlocks(store.reader()));
+    static_cast<void>(committer::RenewTrustedBlocks(store.reader()));
     return {};
   }
-  for (const char* note : {follower::kTrustedCodesNote, follower::kTrustedBlocksNote}) {
+  for (const char* note : {committer::kTrustedCodesNote, committer::kTrustedBlocksNote}) {
     GRAPEVINE_ASSIGN(const auto& is_there, Contains(files_, folder, note));
     GRAPEVINE_TRY(is_there ? RemoveIfThere(folder, note) : Result<void>());
   }
@@ -246,7 +246,7 @@ Result<void> DataFolder::ClearPlace(const std::string& channel) {
   const auto names = files_.List(LedgerFolder(channel));
   if (!names && names.error().code != ErrorCode::kNotFound) return std::unexpected(names.error());
   if (names && !names->empty()) return Fail(ErrorCode::kInvalid, "'{}' exists already", LedgerFolder(channel));
-  GRAPEVINE_TRY(RemoveFolder(ImportFolder(channel)));
+  GRAPEVINE_TRY(runtime::RemoveFolder(ImportFolder(channel)));
   return ForgetIndex(channel);
 }
 
@@ -265,12 +265,12 @@ LevelDbStateFolder DataFolder::ImportState(const std::string& channel) {
   return {files_, states_folder(), channel, SnapshotFolderOf(ImportFolder(channel))};
 }
 
-std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::string& channel) const {
+std::optional<committer::SnapshotSource> DataFolder::FindSnapshot(const std::string& channel) const {
   return LevelDbStateFolder::FindSnapshot(files_, SnapshotFolderOf(LedgerFolder(channel)));
 }
 
 // A ledger that was joined by a later configuration block has no snapshot either, but gets no world state.
-Result<std::optional<follower::SnapshotSource>> DataFolder::FindNeededSnapshot(const std::string& channel) const {
+Result<std::optional<committer::SnapshotSource>> DataFolder::FindNeededSnapshot(const std::string& channel) const {
   if (auto snapshot = FindSnapshot(channel)) return snapshot;
   GRAPEVINE_ASSIGN(const auto& start, ledger::ReadChainStart(files_, LedgerFolder(channel)));
   if (start.first_block == 0) return std::nullopt;
@@ -286,10 +286,10 @@ Result<std::optional<follower::SnapshotSource>> DataFolder::FindNeededSnapshot(c
 
 Result<void> DataFolder::CheckNeededSnapshot(const std::string& channel) const {
   GRAPEVINE_ASSIGN(const auto& snapshot, FindNeededSnapshot(channel));
-  return snapshot ? follower::CheckSnapshot(*snapshot) : Result<void>();
+  return snapshot ? committer::CheckSnapshot(*snapshot) : Result<void>();
 }
 
-Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
+Result<void> DataFolder::BeginLedger(const std::string& channel, runtime::FolderDraft& folder) {
   GRAPEVINE_TRY(FinishRemoval(channel));
   if (const auto snapshot = LevelDbStateFolder::FindSnapshot(files_, SnapshotFolderOf(folder.path()))) {
     GRAPEVINE_TRY(RefuseForeignSnapshot(*snapshot, *private_data_));
@@ -396,7 +396,7 @@ Result<void> DataFolder::RemoveState(const std::string& channel) {
   return LevelDbStateFolder(files_, states_folder(), channel, SnapshotFolderOf(LedgerFolder(channel))).Remove();
 }
 
-follower::StateFolder& DataFolder::state(const std::string& channel) {
+committer::StateFolder& DataFolder::state(const std::string& channel) {
   const auto [state, is_new] =
       states_.try_emplace(channel, files_, states_folder(), channel, SnapshotFolderOf(LedgerFolder(channel)));
   if (is_new) state->second.ReportErrorsTo(ReporterOf(report_, StoreKind::kWorldState, channel));
@@ -448,4 +448,4 @@ Result<void> DataFolder::WriteMembers(const std::string& text) {
   return ledger::WriteFileOnce(files_, own_folder(), kMembersFile, text);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -22,7 +22,7 @@
 #include "os/folder_draft.h"
 #include "datafolder/leveldb_state_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Fabric's rule for names of channels; what passes is the name of a folder too.
 bool IsChannelName(std::string_view name);
@@ -84,12 +84,12 @@ class DataFolder {
   // The folder of all ledgers.
   std::string chains_folder() const { return ChainsFolder(folder_); }
   // The snapshot with which the ledger of a channel begins; nothing if it begins with a block.
-  std::optional<follower::SnapshotSource> FindSnapshot(const std::string& channel) const;
+  std::optional<committer::SnapshotSource> FindSnapshot(const std::string& channel) const;
   // Is like FindSnapshot, but fails with kCorrupt if the channel has a world state whose snapshot is lost.
-  base::Result<std::optional<follower::SnapshotSource>> FindNeededSnapshot(const std::string& channel) const;
+  base::Result<std::optional<committer::SnapshotSource>> FindNeededSnapshot(const std::string& channel) const;
   // Makes a ledger, not open yet, of the folder with what it begins with. kInvalid if there is one already, or if the
   // channel's private data belongs to another network than the folder's snapshot.
-  base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
+  base::Result<void> BeginLedger(const std::string& channel, runtime::FolderDraft& folder);
   // Moves a folder with durable block files, on the same file system, into the place of a channel that has no ledger.
   base::Result<void> AdoptLedger(const std::string& channel, const std::string& folder, bool is_paused = false);
   // These are for a channel without a ledger, whose blocks are being taken over. They have the channel's part of the
@@ -108,13 +108,13 @@ class DataFolder {
   base::Result<void> ForgetIndex(const std::string& channel);
 
   // The index for the private data of all channels. It appears on the disk with its first entry.
-  OnDemandIndex& private_data() { return *private_data_; }
+  runtime::OnDemandIndex& private_data() { return *private_data_; }
 
-  // World states are judged by the rules of this name from now on: those that were judged by others are removed. Empty:
+  // World states are validated by the rules of this name from now on: those that were validated by others are removed. Empty:
   // there are none. Before any is used.
   base::Result<void> UseRules(const std::string& name);
   // Returns the folder of a channel's world state. One executor.
-  follower::StateFolder& state(const std::string& channel);
+  committer::StateFolder& state(const std::string& channel);
 
   // Durable: whether the peer takes part in a channel whose ledger is there. Any thread.
   base::Result<void> MarkLeft(const std::string& channel);
@@ -162,7 +162,7 @@ class DataFolder {
   DataFolder(base::FileSystem& files, std::string folder)
       : files_(files),
         folder_(std::move(folder)),
-        private_data_(std::make_unique<OnDemandIndex>(own_folder() + "/private_data")) {}
+        private_data_(std::make_unique<runtime::OnDemandIndex>(own_folder() + "/private_data")) {}
   base::Result<void> Prepare();
   base::Result<void> RemoveDrafts();
   base::Result<std::string> ReadHints(const char* name, std::size_t max_bytes) const;
@@ -193,8 +193,8 @@ class DataFolder {
   std::vector<std::string> leftovers_;
   std::unique_ptr<base::FolderLock> lock_;
   ReportStoreError report_;
-  std::unique_ptr<LevelDbIndex> index_;
-  std::unique_ptr<OnDemandIndex> private_data_;
+  std::unique_ptr<runtime::LevelDbIndex> index_;
+  std::unique_ptr<runtime::OnDemandIndex> private_data_;
   std::map<std::string, LevelDbStateFolder> states_;  // by channel
   // The mutexes guard the marks of left channels, which a job and the executor may both write, and the files
   // of the incarnation and the members.
@@ -203,4 +203,4 @@ class DataFolder {
   std::vector<std::string> interrupted_removals_;  // Open has found these channels marked as removed.
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

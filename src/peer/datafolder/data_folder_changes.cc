@@ -21,7 +21,7 @@
 #include "state/state_store.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Fail;
@@ -41,7 +41,7 @@ Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
   GRAPEVINE_ASSIGN(const auto& is_plain, ledger::FileExists(files, path));
   if (!is_plain) return {};
   std::error_code error;
-  return std::filesystem::hard_link_count(path, error) == 1 ? Result<void>() : CopyFile(files, path, path);
+  return std::filesystem::hard_link_count(path, error) == 1 ? Result<void>() : runtime::CopyFile(files, path, path);
 }
 
 // Only the part that stays is unpacked from a sealed file, because the rest may be damaged.
@@ -85,7 +85,7 @@ Result<Extent> MeasureLedger(base::FileSystem& files, DataFolder& data, const st
 }
 
 // Returns 0 if the world state cannot be read.
-std::uint64_t HeightOfStoredState(follower::StateFolder& folder) {
+std::uint64_t HeightOfStoredState(committer::StateFolder& folder) {
   const auto index = folder.Open();
   const auto savepoint = index ? state::StateStore(**index).ReadSavepoint().value_or(std::nullopt) : std::nullopt;
   return savepoint ? savepoint->block + 1 : 0;
@@ -94,12 +94,12 @@ std::uint64_t HeightOfStoredState(follower::StateFolder& folder) {
 // The blocks that stay after a rollback are still the Fabric peer's. Each opening of the ledger has checked the note,
 // whose block may now lie behind damage.
 Result<void> TrustOnlyUpTo(const ledger::BlockReader& blocks, std::uint64_t last_block) {
-  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(follower::kTrustedBlocksNote));
+  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(committer::kTrustedBlocksNote));
   const auto height = base::ParseNumber<std::uint64_t>(base::ByteView(note).substr(0, note.find(' ')));
   if (height.value_or(0) <= last_block + 1) return {};
   const auto last = blocks.Read(last_block);
   GRAPEVINE_ASSIGN(const auto& view, last ? ledger::ParseBlock(*last) : std::unexpected(last.error()));
-  return blocks.WriteNote(follower::kTrustedBlocksNote, follower::DescribeTrustedBlocks(view));
+  return blocks.WriteNote(committer::kTrustedBlocksNote, committer::DescribeTrustedBlocks(view));
 }
 
 }  // namespace
@@ -177,7 +177,7 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
                 last_block, blocks.first);
   }
   if (const auto snapshot = FindSnapshot(channel)) {
-    const auto info = follower::ReadSnapshotInfo(*snapshot);
+    const auto info = committer::ReadSnapshotInfo(*snapshot);
     if (info && last_block < info->last_block) {
       return Fail(ErrorCode::kInvalid, "block {} is too early: the world state begins with a snapshot of block {}",
                   last_block, info->last_block);
@@ -190,7 +190,7 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   const ledger::BlockReader reader(files_, *index_,
                                    {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
   auto sound = CheckNeededSnapshot(channel);
-  if (sound) sound = follower::CheckRebuild(std::nullopt, reader, blocks.first, last_block + 1);
+  if (sound) sound = committer::CheckRebuild(std::nullopt, reader, blocks.first, last_block + 1);
   if (const ledger::DamagedBlocks& damaged = reader.sharing().damaged; damaged.count() > 0) {
     return Fail(ErrorCode::kCorrupt,
                 "channel '{}' is not rolled back, because block {} is damaged or unreadable: choose an earlier one, or "
@@ -246,8 +246,8 @@ Result<void> DataFolder::Reset() {
 Result<void> DataFolder::Remove(const std::string& channel) {
   bool exists = std::erase(interrupted_removals_, channel) > 0 || (IsChannelName(channel) && HasLedger(channel));
   // The private data of a prepared take-over has no ledger either, but is still needed.
-  if (!exists && IsChannelName(channel) && !IsTaken(ImportFolder(channel))) {
-    privatedata::CommittedStore store(*private_data_, channel);
+  if (!exists && IsChannelName(channel) && !runtime::IsTaken(ImportFolder(channel))) {
+    privatestore::CommittedStore store(*private_data_, channel);
     if (auto loaded = store.Load(); !loaded) {
       return base::Wrap(loaded.error(), "unjoin channel [{}]: cannot look for its private data", channel);
     }
@@ -266,9 +266,9 @@ Result<void> DataFolder::Remove(const std::string& channel) {
 // The files that a repair has set aside have the values of all channels.
 Result<void> DataFolder::RemoveDamagedValues(const std::string& channel) {
   const std::string aside = private_data_->set_aside_folder();
-  if (!IsTaken(aside)) return {};
+  if (!runtime::IsTaken(aside)) return {};
   GRAPEVINE_ASSIGN(const auto& others, Ledgers());
-  if (others.empty()) return RemoveFolder(aside);
+  if (others.empty()) return runtime::RemoveFolder(aside);
   return Fail(
       ErrorCode::kCorrupt,
       "channel [{}] is unjoined, but the damaged files in '{}' may still have its private values: remove that "
@@ -298,7 +298,7 @@ Result<void> DataFolder::FinishRemoval(const std::string& channel) {
   auto removed = RemovePrivateData(channel);
   if (removed) removed = RemoveState(channel);
   if (removed) removed = ForgetIndex(channel);
-  if (removed) removed = RemoveFolder(LedgerFolder(channel));
+  if (removed) removed = runtime::RemoveFolder(LedgerFolder(channel));
   if (removed) removed = files_.SyncFolder(chains_folder());
   if (removed) removed = RemoveIfThere(SnapshotRequestsFolder(folder_), channel);
   if (removed) removed = RemoveIfThere(removals_folder(), channel);
@@ -317,11 +317,11 @@ Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
 Result<void> DataFolder::RevisitPrivateData(const std::string& channel) {
   std::uint64_t first = 0;
   if (const auto snapshot = FindSnapshot(channel)) {
-    GRAPEVINE_ASSIGN(const auto& info, follower::ReadSnapshotInfo(*snapshot));
+    GRAPEVINE_ASSIGN(const auto& info, committer::ReadSnapshotInfo(*snapshot));
     first = info.last_block + 1;
   }
-  privatedata::CommittedStore store(*private_data_, channel);
-  const auto noted = privatedata::RevisitBlocks(store, first);
+  privatestore::CommittedStore store(*private_data_, channel);
+  const auto noted = privatestore::RevisitBlocks(store, first);
   if (noted || noted.error().code == ErrorCode::kCorrupt) return {};
   return base::Wrap(noted.error(), "cannot prepare the private data of channel '{}' for a new validation", channel);
 }
@@ -330,7 +330,7 @@ Result<void> DataFolder::RemoveDatabases() {
   GRAPEVINE_ASSIGN(const auto& channels, Ledgers());
   for (const std::string& channel : channels) {
     auto sound = CheckNeededSnapshot(channel);
-    if (sound) sound = follower::CheckIndexRebuild(files_, LedgerFolder(channel), block_index(channel));
+    if (sound) sound = committer::CheckIndexRebuild(files_, LedgerFolder(channel), block_index(channel));
     if (!sound)
       return base::Wrap(sound.error(), "nothing is removed, because channel '{}' could not be rebuilt", channel);
   }
@@ -342,4 +342,4 @@ Result<void> DataFolder::RemoveDatabases() {
   return {};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

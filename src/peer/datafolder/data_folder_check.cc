@@ -17,7 +17,7 @@
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/take_over_check.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 namespace {
 
 namespace fs = std::filesystem;
@@ -33,7 +33,7 @@ fs::path FindExisting(const fs::path& folder) {
 
 // The remedy names the data folder only, never one above it, which may be /var/lib.
 std::string RemedyFor(const fs::path& folder) {
-  const std::string user = NameOfUser(geteuid());
+  const std::string user = runtime::NameOfUser(geteuid());
   if (FindExisting(folder) != folder) {
     return fmt::format("make the folder for the peer's user (`sudo install -d -o {} {}`), or choose another one", user,
                        folder.string());
@@ -69,7 +69,7 @@ std::optional<Obstacle> FindObstacle(const fs::path& folder) {
     return Obstacle{.rule = fmt::format("'{}' is not a folder", existing.string()), .remedy = "set it to a folder"};
   }
   if (auto obstacle = CheckEntry(existing, folder)) return obstacle;
-  PosixFileSystem files;
+  runtime::PosixFileSystem files;
   if (auto obstacle = FindMixedBackup(files, folder).value_or(std::nullopt)) return obstacle;
   if (auto obstacle = CheckOwner(folder / "grapevine")) return obstacle;
   if (auto obstacle = FindFabricLedgers(files, folder)) return obstacle;
@@ -106,7 +106,7 @@ std::optional<Obstacle> FindFabricLedgers(base::FileSystem& files, const std::st
   if (IsFabricPeerRunning(folder)) {
     return Obstacle{.rule = "a Fabric peer runs in this folder, which is Grapevine's own", .remedy = "stop it"};
   }
-  const auto scratch = FolderDraft::Make(files, fmt::format("{}/grapevine/check{}{}", folder, getpid(), kDraftEnd));
+  const auto scratch = runtime::FolderDraft::Make(files, fmt::format("{}/grapevine/check{}{}", folder, getpid(), runtime::kDraftEnd));
   const auto has_channels =
       scratch ? FabricFolder::HasChannels(files, folder, (*scratch)->path()) : std::unexpected(scratch.error());
   if (has_channels && !*has_channels) return std::nullopt;
@@ -124,4 +124,4 @@ DataFolderState CheckDataFolder(const std::string& folder) {
   return {.obstacle = FindObstacle(folder), .is_in_use = IsLocked(fs::path(folder) / "grapevine")};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -6,7 +6,7 @@
 
 #include "base/files.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct DataFolderState {
   struct Obstacle {
@@ -24,4 +24,4 @@ DataFolderState CheckDataFolder(const std::string& folder);
 // by mistake, and has joined no channel, is no obstacle once it has stopped. Blocks on the disk.
 std::optional<DataFolderState::Obstacle> FindFabricLedgers(base::FileSystem& files, const std::string& folder);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -11,7 +11,7 @@
 #include "ledger/sealed_files.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 DiskSpaceWatch::DiskSpaceWatch(base::Executor& executor, base::Workers& workers, base::Metrics& metrics,
                                std::string folder)
@@ -56,4 +56,4 @@ config::ConfigFindings CheckCompression(base::FileSystem& files, const config::C
            fmt::format("{}Fabric's tools then need `grapevine ledger unpack`", is_on ? "" : "set it to true; ")}};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

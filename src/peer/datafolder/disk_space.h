@@ -11,7 +11,7 @@
 #include "config/configuration.h"
 #include "config/finding.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Keeps the gauges grapevine_disk_* current while it lives. They are missing if the file system tells no size. It runs
 // on the executor, and borrows its arguments.
@@ -37,4 +37,4 @@ class DiskSpaceWatch {
 // will be taken over from a Fabric peer. It reads a sample of the files, and blocks on the disk.
 config::ConfigFindings CheckCompression(base::FileSystem& files, const config::Configuration& configuration);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

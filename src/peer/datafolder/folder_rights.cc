@@ -5,7 +5,7 @@
 
 #include "datafolder/takeover/shared_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 void CloseStoresToOthers(const std::string& folder, const base::Logger& log) {
   namespace fs = std::filesystem;
@@ -23,4 +23,4 @@ void CloseStoresToOthers(const std::string& folder, const base::Logger& log) {
   }
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -2,7 +2,7 @@
 
 #include "ledger/chain_start.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::Result;
 
@@ -61,4 +61,4 @@ Result<LeftOutRecords::Reasons> LeftOutRecords::ReadAll() const {
   return channels;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -8,7 +8,7 @@
 #include "base/files.h"
 #include "base/result.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Each channel has a file with the reason, which is empty once the operator has dismissed the channel. All calls block
 // on the disk, and their changes are durable.
@@ -34,4 +34,4 @@ class LeftOutRecords {
   const std::string folder_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -5,7 +5,7 @@
 
 #include "database/leveldb_index.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Result;
@@ -20,16 +20,16 @@ constexpr const char* kRemoved = "_removed";
 Result<std::unique_ptr<base::KeyValueIndex>> LevelDbStateFolder::Open() {
   GRAPEVINE_TRY(files_.MakeFolder(parent_));
   GRAPEVINE_TRY(RemoveRest());
-  GRAPEVINE_ASSIGN(auto&& index, LevelDbIndex::Open(folder_, LevelDbIndex::Damage::kReport));
+  GRAPEVINE_ASSIGN(auto&& index, runtime::LevelDbIndex::Open(folder_, runtime::LevelDbIndex::Damage::kReport));
   index->ReportErrorsTo(report_);
   return std::move(index);
 }
 
-std::optional<follower::SnapshotSource> LevelDbStateFolder::FindSnapshot(base::FileSystem& files,
+std::optional<committer::SnapshotSource> LevelDbStateFolder::FindSnapshot(base::FileSystem& files,
                                                                          const std::string& folder) {
   std::error_code error;
   if (!std::filesystem::exists(folder, error) && !error) return std::nullopt;
-  return follower::SnapshotSource{.files = &files, .folder = folder};
+  return committer::SnapshotSource{.files = &files, .folder = folder};
 }
 
 Result<void> LevelDbStateFolder::Remove() {
@@ -48,4 +48,4 @@ Result<void> LevelDbStateFolder::RemoveRest() {
   return base::Fail(ErrorCode::kIo, "cannot remove the folder '{}{}': {}", folder_, kRemoved, error.message());
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

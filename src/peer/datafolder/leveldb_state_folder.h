@@ -10,9 +10,9 @@
 #include "base/files.h"
 #include "committer/state_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
-class LevelDbStateFolder final : public follower::StateFolder {
+class LevelDbStateFolder final : public committer::StateFolder {
  public:
   // `name` in `parent`, which is made with it. `snapshot` is the folder of the snapshot with which the ledger begins,
   // if it does. `files` must outlive it.
@@ -20,13 +20,13 @@ class LevelDbStateFolder final : public follower::StateFolder {
       : files_(files), parent_(std::move(parent)), folder_(parent_ + "/" + name), snapshot_(std::move(snapshot)) {}
 
   base::Result<std::unique_ptr<base::KeyValueIndex>> Open() override;
-  std::optional<follower::SnapshotSource> snapshot() const override { return FindSnapshot(files_, snapshot_); }
+  std::optional<committer::SnapshotSource> snapshot() const override { return FindSnapshot(files_, snapshot_); }
   base::Result<void> Remove() override;
   // Passes the errors of the open database to `report`, on any thread. Call it before Open.
   void ReportErrorsTo(std::function<void(const base::Error&)> report) { report_ = std::move(report); }
 
   // Returns nothing only if the folder is known to be missing.
-  static std::optional<follower::SnapshotSource> FindSnapshot(base::FileSystem& files, const std::string& folder);
+  static std::optional<committer::SnapshotSource> FindSnapshot(base::FileSystem& files, const std::string& folder);
 
  private:
   base::Result<void> RemoveRest();
@@ -38,4 +38,4 @@ class LevelDbStateFolder final : public follower::StateFolder {
   std::function<void(const base::Error&)> report_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

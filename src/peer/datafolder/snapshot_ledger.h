@@ -14,12 +14,12 @@
 #include "msp/channel_config.h"
 #include "os/folder_draft.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct SnapshotLedger {
-  follower::SnapshotInfo info;
+  committer::SnapshotInfo info;
   msp::ChannelConfigPtr config;         // in force after its last block
-  std::unique_ptr<FolderDraft> folder;  // the channel's blocks; null: the ledger exists, and began with this snapshot
+  std::unique_ptr<runtime::FolderDraft> folder;  // the channel's blocks; null: the ledger exists, and began with this snapshot
 };
 
 // The peer for which the ledger is made.
@@ -27,7 +27,7 @@ struct SnapshotTaker {
   std::string organization;
   std::string chains;                 // folder of all ledgers
   std::vector<std::string> channels;  // the channels that the peer is in
-  // The database whose rules the peer judges transactions by; nothing if it does not judge.
+  // The database whose rules the peer validates transactions by; nothing if it does not validate.
   std::optional<state::StateDatabase> database;
 };
 
@@ -40,4 +40,4 @@ base::Result<SnapshotLedger> DraftSnapshotLedger(base::FileSystem& files, const 
 // Where such a ledger has its snapshot.
 std::string SnapshotFolderOf(const std::string& ledger_folder);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -13,7 +13,7 @@
 #include "datafolder/block_numbers_file.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Fail;
@@ -25,7 +25,7 @@ constexpr char kRequestedDraft[] = "requested";
 
 std::string DraftFolder(const std::string& root, const std::string& channel, const std::string& draft,
                         const char* place = "temp") {
-  return fmt::format("{}/{}/{}/{}{}", root, place, channel, draft, kDraftEnd);
+  return fmt::format("{}/{}/{}/{}{}", root, place, channel, draft, runtime::kDraftEnd);
 }
 
 std::string CompletedFolder(const std::string& root, const std::string& channel, std::uint64_t last_block) {
@@ -34,20 +34,20 @@ std::string CompletedFolder(const std::string& root, const std::string& channel,
 
 }  // namespace
 
-Result<MadeSnapshot> MakeSnapshot(const follower::JudgedBlocks& blocks, const SnapshotOrder& order,
+Result<MadeSnapshot> MakeSnapshot(const committer::ValidatedBlocks& blocks, const SnapshotOrder& order,
                                   const std::stop_token& stop) {
   const auto target = [&](std::uint64_t last_block) {
     return order.folder.empty() ? CompletedFolder(order.root, order.channel, last_block) : order.folder;
   };
-  if (const std::string folder = target(blocks.height() - 1); IsTaken(folder)) {
+  if (const std::string folder = target(blocks.height() - 1); runtime::IsTaken(folder)) {
     return Fail(ErrorCode::kInvalid, "'{}' exists already{}", folder,
                 order.folder.empty() ? ": there is no newer block" : ": name another folder");
   }
-  PosixFileSystem files;
-  const auto draft = FolderDraft::Make(
-      files, order.folder.empty() ? DraftFolder(order.root, order.channel, order.draft) : order.folder + kDraftEnd);
+  runtime::PosixFileSystem files;
+  const auto draft = runtime::FolderDraft::Make(
+      files, order.folder.empty() ? DraftFolder(order.root, order.channel, order.draft) : order.folder + runtime::kDraftEnd);
   if (!draft) return base::Wrap(draft.error(), "no snapshot is made");
-  auto info = follower::WriteSnapshot(files, (*draft)->path(), order.channel, order.database, blocks, stop);
+  auto info = committer::WriteSnapshot(files, (*draft)->path(), order.channel, order.database, blocks, stop);
   if (!info) return base::Wrap(info.error(), "no snapshot is made");
   std::string folder = target(info->last_block);
   auto finished = files.MakeFolder(std::filesystem::path(folder).parent_path());
@@ -67,7 +67,7 @@ void SnapshotStore::RemoveDrafts(const std::string& channel) {
     for (const char* draft : {"", kRequestedDraft}) {
       const std::string folder = DraftFolder(root_, channel, draft, place);
       // Making a draft and dropping it removes the old one, unless it is in use.
-      if (files_.List(folder)) static_cast<void>(FolderDraft::Make(files_, folder));
+      if (files_.List(folder)) static_cast<void>(runtime::FolderDraft::Make(files_, folder));
     }
   }
 }
@@ -82,14 +82,14 @@ Result<void> SnapshotStore::WriteRequests(const std::string& channel, const std:
 }
 
 bool SnapshotStore::Has(const std::string& channel, std::uint64_t block) {
-  return IsTaken(CompletedFolder(root_, channel, block));
+  return runtime::IsTaken(CompletedFolder(root_, channel, block));
 }
 
-Result<void> SnapshotStore::Make(const std::string& channel, const follower::JudgedBlocks& blocks) {
+Result<void> SnapshotStore::Make(const std::string& channel, const committer::ValidatedBlocks& blocks) {
   const auto made = MakeSnapshot(
       blocks, {.channel = channel, .database = database_, .folder = {}, .root = root_, .draft = kRequestedDraft},
       stop_.get_token());
   return made ? Result<void>() : std::unexpected(made.error());
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -14,7 +14,7 @@
 #include "node/blocks/snapshot_folder.h"
 #include "state/block_step.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct SnapshotOrder {
   std::string channel;
@@ -26,12 +26,12 @@ struct SnapshotOrder {
 
 struct MadeSnapshot {
   std::string folder;
-  follower::SnapshotInfo info;
+  committer::SnapshotInfo info;
 };
 
 // The folder appears when it is complete. Takes long; any thread. kInvalid if the folder is there already, kCancelled
 // if `stop` asks for it.
-base::Result<MadeSnapshot> MakeSnapshot(const follower::JudgedBlocks& blocks, const SnapshotOrder& order,
+base::Result<MadeSnapshot> MakeSnapshot(const committer::ValidatedBlocks& blocks, const SnapshotOrder& order,
                                         const std::stop_token& stop);
 
 // Where a peer's configuration says; requests are in its data folder: a file for each channel, a block a line.
@@ -43,7 +43,7 @@ class SnapshotStore final : public node::SnapshotFolder {
   base::Result<std::set<std::uint64_t>> ReadRequests(const std::string& channel) override;
   base::Result<void> WriteRequests(const std::string& channel, const std::set<std::uint64_t>& blocks) override;
   bool Has(const std::string& channel, std::uint64_t block) override;
-  base::Result<void> Make(const std::string& channel, const follower::JudgedBlocks& blocks) override;
+  base::Result<void> Make(const std::string& channel, const committer::ValidatedBlocks& blocks) override;
   // Nothing more is made: the peer ends.
   void Stop() { stop_.request_stop(); }
 
@@ -58,4 +58,4 @@ class SnapshotStore final : public node::SnapshotFolder {
   std::stop_source stop_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

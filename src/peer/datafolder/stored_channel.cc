@@ -6,7 +6,7 @@
 #include "committer/snapshot_reader.h"
 #include "committer/stored_configs.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::Result;
 
@@ -28,7 +28,7 @@ Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string
   StoredChannel stored{.ledger = std::move(ledger), .snapshot_config = {}};
   if (stored.ledger.config_block) {
     auto check = [newest = stored.ledger.config_block->block, snapshot = data.FindSnapshot(name)](
-                     const ledger::BlockStore& store) { return follower::CheckStoredConfigs(store, newest, snapshot); };
+                     const ledger::BlockStore& store) { return committer::CheckStoredConfigs(store, newest, snapshot); };
     const auto checked = check(*stored.ledger.store);
     if (!checked && checked.error().cause == base::ErrorCause::kRefusedUpdate) return std::unexpected(checked.error());
     // A damaged ledger must open, because only a running channel repairs its blocks.
@@ -37,8 +37,8 @@ Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string
   }
   // A join may find the world state of an earlier ledger.
   GRAPEVINE_ASSIGN(const auto& snapshot, joins_by_block ? data.FindSnapshot(name) : data.FindNeededSnapshot(name));
-  if (snapshot) stored.snapshot_config = follower::ReadSnapshotConfig(*snapshot, name);
+  if (snapshot) stored.snapshot_config = committer::ReadSnapshotConfig(*snapshot, name);
   return stored;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

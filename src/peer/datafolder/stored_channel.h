@@ -7,7 +7,7 @@
 #include "node/channels/stored_channel.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using StoredChannel = node::StoredChannel;
 
@@ -18,4 +18,4 @@ base::Result<StoredChannel> OpenStoredChannel(DataFolder& data, const std::strin
 base::Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string& name, ledger::ChainStart start,
                                                    const ledger::StopAsked& stop_asked);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

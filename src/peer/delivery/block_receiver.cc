@@ -65,22 +65,22 @@ void BlockReceiver::OfferAll() {
     block.offered = true;
     block.verdict = blocks_.Offer(
         block.number, block.block, ledger::BlockOrigin::kOrderer,
-        [this, number = block.number](base::Result<void> verdict) { Judged(number, std::move(verdict)); });
+        [this, number = block.number](base::Result<void> verdict) { TakeVerdict(number, std::move(verdict)); });
   }
   if (!left) return retry_.Reset();
   retry_ = context_.environment.executor.After(limits_.offer_retry, [this] { OfferAll(); });
 }
 
-void BlockReceiver::Judged(std::uint64_t number, base::Result<void> verdict) {
-  const auto judged = std::ranges::find(unverified_, number, &Unverified::number);
+void BlockReceiver::TakeVerdict(std::uint64_t number, base::Result<void> verdict) {
+  const auto validated = std::ranges::find(unverified_, number, &Unverified::number);
   if (!verdict && verdict.error().code == base::ErrorCode::kExhausted) {
-    judged->offered = false;
+    validated->offered = false;
     retry_ = context_.environment.executor.After(limits_.offer_retry, [this] { OfferAll(); });
     return;
   }
   if (!verdict) return user_.OnFailed({"block_refused", verdict.error().message});
-  unverified_bytes_ -= judged->block.size();
-  unverified_.erase(judged);
+  unverified_bytes_ -= validated->block.size();
+  unverified_.erase(validated);
   user_.OnAccepted();
   if (ending_ && unverified_.empty()) return user_.OnFailed(*std::exchange(ending_, std::nullopt));
   OfferAll();

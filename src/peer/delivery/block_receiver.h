@@ -55,7 +55,7 @@ class BlockReceiver final : public OrdererStreamUser {
 
   void ReadMore();
   void OfferAll();
-  void Judged(std::uint64_t number, base::Result<void> verdict);
+  void TakeVerdict(std::uint64_t number, base::Result<void> verdict);
 
   const OrdererStreamContext& context_;
   ledger::BlockSink& blocks_;

@@ -50,7 +50,7 @@ class DeliverSource {
   // Whether the signer may read, and until when: the expiry of the identity. kDenied if not.
   virtual base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,
                                    std::move_only_function<void(base::Result<base::WallTime>)> done) = 0;
-  // The sequence of the configuration that CheckAccess uses. When it has changed, readers are judged again.
+  // The sequence of the configuration that CheckAccess uses. When it has changed, readers are checked again.
   virtual std::uint64_t config_sequence() const = 0;
   // Whether new blocks reach the source. While they do not, requests are refused and answered ones end, with
   // SERVICE_UNAVAILABLE, so that nobody waits here for blocks that others have; clients that ask for best effort stay.

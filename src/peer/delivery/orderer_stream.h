@@ -1,4 +1,4 @@
-// One stream of consecutive blocks, or headers, from one orderer: dialled, requested, and taken apart. Judges
+// One stream of consecutive blocks, or headers, from one orderer: dialled, requested, and taken apart. Verifies
 // what the messages are, not whether the blocks are genuine.
 #pragma once
 

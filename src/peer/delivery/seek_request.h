@@ -1,4 +1,4 @@
-// A request to the Deliver service: an envelope with a SeekInfo, taken apart and judged
+// A request to the Deliver service: an envelope with a SeekInfo, taken apart and checked
 // (docs/protocol/ordering-service.md#checking-a-request).
 //
 // Pure functions of remote input.

@@ -66,7 +66,7 @@ void ConfigFetch::Ask() {
   std::vector<channel::ChannelMember> holders = gossip_.PeersOfChannel(channel_);
   std::erase_if(holders, [this](const auto& member) { return member.properties.ledger_height <= number_; });
   if (holders.empty()) return;
-  const gossip::Peer& holder = holders[environment_.random.Below(holders.size())].peer;
+  const spreading::Peer& holder = holders[environment_.random.Below(holders.size())].peer;
   if (gossip_.comm().IsArriving(holder.pki_id) && asked_.contains(holder.pki_id)) return;
   asked_.insert(holder.pki_id);
   gossip_.Send(wire::NewMessage(wire::StateRequest{.start = number_, .end = number_}, channel_), {holder.remote()});
@@ -135,7 +135,7 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
     return {};
   }
 
-  const gossip::Peer& self() const override { return gossip_->Self(); }
+  const spreading::Peer& self() const override { return gossip_->Self(); }
 
  private:
   // These implement ledger::BlockSink, through which gossip verifies blocks. The member puts nothing in order.
@@ -361,7 +361,7 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   }
 
   void ReportLeader() {
-    const gossip::Peer* leader = election_ && election_->is_leader() ? &self() : gossip_->membership().Find(declared_);
+    const spreading::Peer* leader = election_ && election_->is_leader() ? &self() : gossip_->membership().Find(declared_);
     const wire::PkiId id = leader != nullptr ? leader->pki_id : wire::PkiId();
     if (std::exchange(reported_leader_, id) == id || !options_.on_leader) return;
     environment_.executor.Post(lifetime_.Guard(
@@ -375,7 +375,7 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
     next_member_check_ = environment_.executor.After(kMemberCheckInterval, [this] { ReportMembers(); });
     std::vector<channel::ChannelMember> members;
     if (!has_left_) members = gossip_->PeersOfChannel(channel_);
-    std::vector<gossip::Peer> peers;
+    std::vector<spreading::Peer> peers;
     for (channel::ChannelMember& member : members) {
       std::erase_if(member.properties.chaincodes, channel::IsWithdrawalMark);
       peers.push_back(member.peer);

@@ -31,10 +31,10 @@ struct GossipMemberOptions {
   // Each callback is optional, and runs as an event of its own. It may call the member, but not destroy it.
   //
   // Gets the channel's other living members within a second of each change.
-  std::function<void(const std::vector<gossip::Peer>& members)> on_members{};
+  std::function<void(const std::vector<spreading::Peer>& members)> on_members{};
   // Gets the organisation's elected leader whenever it has changed, or null if none is heard. Static leaders are
   // silent.
-  std::function<void(const gossip::Peer* leader)> on_leader{};
+  std::function<void(const spreading::Peer* leader)> on_leader{};
   // Gets each verified block of gossip at most once. Blocks may come out of order, and old ones are not fetched.
   std::function<void(std::uint64_t number, const msp::Block& block)> on_block{};
   // Reports that the member has left the channel for good, because it cannot follow a new configuration.
@@ -63,7 +63,7 @@ class GossipMember {
   // Verifies a block and pushes it to the organisation. It fails for bytes that are no block of this channel with its
   // orderers' signatures, and with kNotFound after the member has left. `on_block` does not get the block.
   virtual base::Result<void> Publish(const msp::Block& block) = 0;
-  virtual const gossip::Peer& self() const = 0;
+  virtual const spreading::Peer& self() const = 0;
 };
 
 }  // namespace grapevine::embedding

@@ -78,11 +78,11 @@ chaincode::Build BuildInDocker(DockerChaincodes* docker, chaincode::Build servic
 }
 
 std::string PackagesFolderOf(const Configuration& configuration) {
-  return ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "lifecycle") + "/chaincodes";
+  return datafolder::ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "lifecycle") + "/chaincodes";
 }
 
 std::string BuildersFolderOf(const Configuration& configuration) {
-  return ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "externalbuilder");
+  return datafolder::ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "externalbuilder");
 }
 
 }  // namespace

@@ -21,14 +21,14 @@ namespace grapevine::node {
 
 namespace {
 
-// The result borrows the follower, and returns null while no block is validated.
-follower::GetJudgedState ChainOf(const follower::Follower& follower) {
-  return [&follower] {
-    return follower.height() == 0 ? nullptr : std::make_unique<privatedata::HeldState>(follower.blocks());
+// The result borrows the committer, and returns null while no block is validated.
+committer::GetStateView ChainOf(const committer::Committer& committer) {
+  return [&committer] {
+    return committer.height() == 0 ? nullptr : std::make_unique<privatestore::HeldState>(committer.blocks());
   };
 }
 
-BlockCommitterConfig WithChannel(BlockCommitterConfig config, const std::string& channel) {
+BlockAppenderConfig WithChannel(BlockAppenderConfig config, const std::string& channel) {
   config.channel = channel;
   return config;
 }
@@ -40,8 +40,8 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
       parts_(std::move(parts)),
       setup_(std::move(setup)),
       config_(std::move(config)),
-      committer_(base::WithLogger(environment_, "gossip.state"), parts_.crypto, setup_.ledger,
-                 WithChannel(config_.committer, setup_.name),
+      appender_(base::WithLogger(environment_, "gossip.state"), parts_.crypto, setup_.ledger,
+                 WithChannel(config_.appender, setup_.name),
                  {.verified = [this](std::uint64_t number, const msp::Block& block,
                                      ledger::BlockOrigin origin) { PassOn(number, block, origin); },
                   .committed = [this](std::uint64_t number, const base::Bytes& block,
@@ -50,29 +50,29 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
                       [this](std::uint64_t number) {
                         if (auto* channel = parts_.gossip.FindChannel(setup_.name)) channel->blocks().Discard(number);
                       }}) {
-  committer_.SetEpoch(setup_.configuration.join.sequence);
-  parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join, committer_);
+  appender_.SetEpoch(setup_.configuration.join.sequence);
+  parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join, appender_);
   serving_ = std::make_unique<ChannelServing>(context());
   serving_->AdvertiseHeight();
   serving_->UpdateWithdrawal();
   if (setup_.state != nullptr) {
     serving_->AdvertiseChaincodes({services::LifecycleOfNode()});
-    follower_ =
-        std::make_unique<follower::Follower>(base::WithLogger(environment_, "committer"), setup_.ledger, *setup_.state,
-                                             setup_.name, config_.follower, setup_.configuration.config);
-    follower_->SetStoredConfig(setup_.configuration.config);
-    growth_ = follower_->OnGrowth([this] {
+    committer_ =
+        std::make_unique<committer::Committer>(base::WithLogger(environment_, "committer"), setup_.ledger, *setup_.state,
+                                             setup_.name, config_.committer, setup_.configuration.config);
+    committer_->SetStoredConfig(setup_.configuration.config);
+    growth_ = committer_->OnGrowth([this] {
       serving_->AdvertiseHeight();
       if (!private_data_) return;
-      shown_values_ = private_data_->reader().PinnedAt(follower_->shown().height);
+      shown_values_ = private_data_->reader().PinnedAt(committer_->shown().height);
       private_data_->HeightChanged();
     });
     agreement_ = std::make_unique<AgreementCheck>(base::WithLogger(environment_, "committer"), parts_.gossip,
-                                                  *follower_, setup_.name, config_.agreement);
+                                                  *committer_, setup_.name, config_.agreement);
   }
   if (setup_.private_data != nullptr) OpenPrivateData();
-  serving_->SetComponents(follower_.get(), private_data_.get());
-  if (follower_ && parts_.applications != nullptr) OfferToApplications();
+  serving_->SetComponents(committer_.get(), private_data_.get());
+  if (committer_ && parts_.applications != nullptr) OfferToApplications();
   statetransfer::StateResponderParts responder{
       .gossip = parts_.gossip,
       .crypto = parts_.crypto,
@@ -90,7 +90,7 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
   responder_ = std::make_unique<statetransfer::StateResponder>(base::WithLogger(environment_, "gossip.state"),
                                                                std::move(responder), setup_.name, config_.state,
                                                                config_.state_limits);
-  supply_ = std::make_unique<BlockSupply>(context(), committer_, std::bind_front(&Channel::ReadBlocks, this));
+  supply_ = std::make_unique<BlockSupply>(context(), appender_, std::bind_front(&Channel::ReadBlocks, this));
   WatchSupply();
   MaintainBlocks();
   unseen_log_ = std::make_unique<UnseenOrganizationLog>(context());
@@ -98,7 +98,7 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
 
 void Channel::OpenPrivateData() {
   // Calls wait for all blocks of an orderer in this process, so they would fail during a long wait.
-  if (config_.follower.ordered_height) config_.private_data.waits_one_round = true;
+  if (config_.committer.ordered_height) config_.private_data.waits_one_round = true;
   private_data_ = std::make_unique<privatedata::PrivateData>(
       base::WithLogger(environment_, "gossip.privdata"),
       privatedata::PrivateDataParts{
@@ -108,18 +108,18 @@ void Channel::OpenPrivateData() {
           .index = *setup_.private_data,
           .is_undefined =
               [this](const std::string& chaincode, const std::string& collection, std::uint64_t height, auto done) {
-                return follower_ == nullptr ? std::nullopt
-                                            : follower::LooksUndefined(*follower_, config_.follower.database, chaincode,
+                return committer_ == nullptr ? std::nullopt
+                                            : committer::LooksUndefined(*committer_, config_.committer.database, chaincode,
                                                                        collection, height, std::move(done));
               },
-          .chain = follower_ ? ChainOf(*follower_) : setup_.judged,
+          .chain = committer_ ? ChainOf(*committer_) : setup_.state_view,
           .previous_store = setup_.previous_private_store,
           .collections_height =
               [this] {
-                // The follower knows the changes of those blocks only that were stored while it ran.
-                const bool knows_changes = follower_ && follower_->work_state() == follower::FollowerState::kCurrent &&
-                                           !follower_->is_rebuilding();
-                return knows_changes ? std::max(follower_->height(), follower_->collections_height({}))
+                // The committer knows the changes of those blocks only that were stored while it ran.
+                const bool knows_changes = committer_ && committer_->work_state() == committer::CommitterState::kCurrent &&
+                                           !committer_->is_rebuilding();
+                return knows_changes ? std::max(committer_->height(), committer_->collections_height({}))
                                      : setup_.ledger.height();
               },
           .is_current =
@@ -128,12 +128,12 @@ void Channel::OpenPrivateData() {
                        serving_->orderers_height() <= setup_.ledger.height();
               }},
       setup_.name, config_.private_data, config_.private_data_limits);
-  if (!follower_) return;
-  follower_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
+  if (!committer_) return;
+  committer_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
                        std::bind_front(&privatedata::PrivateData::WaitEnd, private_data_.get()));
-  private_data_->Observe([this] { follower_->AwaitedChanged(); }).Detach();
+  private_data_->Observe([this] { committer_->AwaitedChanged(); }).Detach();
   incomplete_ = std::make_unique<IncompleteCollections>(base::WithLogger(environment_, "gossip.privdata"),
-                                                        *private_data_, *follower_, setup_.name);
+                                                        *private_data_, *committer_, setup_.name);
   agreement_->YieldWhile([this] { return private_data_->has_slow_pushes(); });
 }
 
@@ -170,9 +170,9 @@ Channel::~Channel() = default;
 ChannelContext Channel::context() const { return {environment_, parts_, setup_, config_, chaincodes_}; }
 
 void Channel::UpdateServing(const std::string& peer_fault) {
-  const PeerHeights peers = follower_ ? FindPeerHeights(parts_.gossip, setup_.name) : PeerHeights();
+  const PeerHeights peers = committer_ ? FindPeerHeights(parts_.gossip, setup_.name) : PeerHeights();
   serving_->Update(peer_fault, peers, supply_->is_refused());
-  if (follower_) supply_->SetPeersHeight(peers.greatest);
+  if (committer_) supply_->SetPeersHeight(peers.greatest);
 }
 
 ChannelProgress Channel::progress() const {
@@ -196,31 +196,31 @@ void Channel::SetStaticLeader(bool leads) { supply_->election().SetStaticLeader(
 void Channel::OfferToApplications() {
   if (private_data_) {
     private_blocks_ =
-        std::make_unique<HeldPrivateBlocks>(environment_, *private_data_, *follower_, ChainOf(*follower_),
+        std::make_unique<HeldPrivateBlocks>(environment_, *private_data_, *committer_, ChainOf(*committer_),
                                             HeldPrivateBlocksConfig{.max_wait = private_data_->listener_wait()});
   }
   // This observer comes before those of the chaincodes and the snapshots, so that they see the new height in the view.
-  view_growth_ = follower_->OnGrowth([this] { UpdateView(); });
+  view_growth_ = committer_->OnGrowth([this] { UpdateView(); });
   view_closing_ = base::Handle([this] { CloseView(); });
   if (const ApplicationParts& parts = *parts_.applications; parts.snapshots != nullptr) {
-    snapshots_ = std::make_unique<SnapshotQueue>(parts.environment, *parts.snapshots, setup_.name, *follower_);
+    snapshots_ = std::make_unique<SnapshotQueue>(parts.environment, *parts.snapshots, setup_.name, *committer_);
   }
 }
 
 // The height of a view never falls, so a rebuilt state gets a new one.
 void Channel::UpdateView() {
-  if (view_ && !MoveToShown(*view_, *follower_)) CloseView();
-  if (!view_ && follower_->height() > 0 && !follower_->is_restored()) OpenView();
+  if (view_ && !MoveToShown(*view_, *committer_)) CloseView();
+  if (!view_ && committer_->height() > 0 && !committer_->is_restored()) OpenView();
 }
 
 void Channel::OpenView() {
   const ApplicationParts& parts = *parts_.applications;
-  view_ = std::make_unique<follower::ChannelView>(
-      environment_, SourcesOf(*follower_, private_data_ ? std::optional(private_data_->reader()) : std::nullopt));
-  MoveToShown(*view_, *follower_);
+  view_ = std::make_unique<committer::ChannelView>(
+      environment_, SourcesOf(*committer_, private_data_ ? std::optional(private_data_->reader()) : std::nullopt));
+  MoveToShown(*view_, *committer_);
   parts.views.opened.Tell(setup_.name, *view_);
   chaincodes_ = std::make_unique<ChannelChaincodes>(
-      parts.environment, parts.chaincodes, setup_.name, *follower_, private_data_.get(),
+      parts.environment, parts.chaincodes, setup_.name, *committer_, private_data_.get(),
       std::bind_front(&ChannelServing::AdvertiseChaincodes, serving_.get()));
   parts.environment.log.With("channel", setup_.name)
       .Info("channel {}: applications get its blocks and queries, {} blocks are validated", setup_.name,
@@ -228,7 +228,7 @@ void Channel::OpenView() {
 }
 
 void Channel::CloseView() {
-  const std::unique_ptr<follower::ChannelView> view = std::move(view_);
+  const std::unique_ptr<committer::ChannelView> view = std::move(view_);
   if (view == nullptr) return;
   parts_.applications->views.closed.Tell(setup_.name, *view);
   chaincodes_.reset();
@@ -247,7 +247,7 @@ base::Handle Channel::ReadBlocks(std::uint64_t first, std::uint64_t last, std::s
                                  ledger::Done<std::vector<base::Bytes>> done) const {
   return environment_.workers.Run(
       base::WorkKind::kDisk,
-      [blocks = follower_ ? follower_->blocks() : follower::JudgedBlocks(setup_.ledger.reader(), nullptr, 0), first,
+      [blocks = committer_ ? committer_->blocks() : committer::ValidatedBlocks(setup_.ledger.reader(), nullptr, 0), first,
        last = std::min(last, setup_.ledger.height() - 1), max_bytes] { return blocks.ReadAny(first, last, max_bytes); },
       std::move(done));
 }
@@ -257,7 +257,7 @@ void Channel::PassOn(std::uint64_t number, const msp::Block& block, ledger::Bloc
   if (parts_.arrivals != nullptr && parts_.arrivals->is_read()) {
     parts_.arrivals->Add(setup_.name, number, origin, supply_->source());
   }
-  if (ordered_ && !committer_.is_storing_configuration()) ordered_->Storing(number, block);
+  if (ordered_ && !appender_.is_storing_configuration()) ordered_->Storing(number, block);
   if (origin == ledger::BlockOrigin::kOrderer) supply_->PassOn(number, block);
 }
 
@@ -270,9 +270,9 @@ void Channel::Committed(std::uint64_t number, const base::Bytes& block, bool is_
   }
   serving_->AdvertiseHeight();
   if (view_) view_->BlockStored(number, block);
-  if (follower_) follower_->TakeStoredBlock(number, block);
+  if (committer_) committer_->TakeStoredBlock(number, block);
   // If validation is on, the private data component is told later, when the block has been validated.
-  if (private_data_ && !follower_) private_data_->HeightChanged();
+  if (private_data_ && !committer_) private_data_->HeightChanged();
   if (ordered_) ordered_->HeightChanged();
   upkeep_->BlockStored();
   const auto committed = setup_.committed;  // Call a copy, because the callback may destroy this object.
@@ -281,8 +281,8 @@ void Channel::Committed(std::uint64_t number, const base::Bytes& block, bool is_
 
 base::Result<void> Channel::ApplyConfiguration(const base::Bytes& block) {
   GRAPEVINE_ASSIGN(setup_.configuration, setup_.apply(block));
-  if (follower_) follower_->SetStoredConfig(setup_.configuration.config);
-  committer_.SetEpoch(setup_.configuration.join.sequence);
+  if (committer_) committer_->SetStoredConfig(setup_.configuration.config);
+  appender_.SetEpoch(setup_.configuration.join.sequence);
   channel::ReconfigureGossip(parts_.gossip, setup_.name, setup_.configuration.join);
   supply_->OrderersChanged();
   if (ordered_ && setup_.configuration.config) ConfigureOrdered();
@@ -293,18 +293,18 @@ ChannelStatus Channel::status() const {
   ChannelStatus status;
   status.height = setup_.ledger.height();
   status.current_hash = setup_.ledger.current_hash();
-  if (const auto& health = committer_.health(); !health) status.trouble = health.error();
+  if (const auto& health = appender_.health(); !health) status.trouble = health.error();
   if (private_data_) {
     status.private_data = private_data_->use();
     status.missing_private_data = private_data_->health().missing();
     status.private_data_trouble = private_data_->health().trouble();
     if (status.private_data_trouble.empty() && incomplete_) status.private_data_trouble = incomplete_->trouble();
-    if (const privatedata::SetPlace* set = private_data_->FindAwaited()) {
+    if (const privatestore::SetPlace* set = private_data_->FindAwaited()) {
       status.awaited_private_data = fmt::format("block {}, transaction {}, chaincode {}, collection {}", set->block,
                                                 set->transaction, set->chaincode, set->collection);
     }
   }
-  if (follower_) status.judgement = follower_->status();
+  if (committer_) status.validation = committer_->status();
   if (agreement_) {
     status.agreement = agreement_->last();
     status.agreement_trouble = agreement_->trouble();

@@ -1,8 +1,7 @@
 // Everything that a peer does for one channel. Blocks from gossip, state transfer and the ordering service are verified
 // and appended to the ledger, then validated, and then served to applications and other peers.
 //
-// Some names here use older terms. "Judged" means validated, the follower is the component that validates blocks and
-// keeps the world state, and "supply" is the flow of new blocks to this peer.
+// The "supply" is the flow of new blocks to this peer.
 #pragma once
 
 #include <cstdint>
@@ -76,11 +75,11 @@ struct ChannelSetup {
   base::KeyValueIndex* private_data = nullptr;
   // This folder holds the world state, and is borrowed like the ledger. If it is null, the peer stores and forwards
   // blocks without validating their transactions.
-  follower::StateFolder* state = nullptr;
+  committer::StateFolder* state = nullptr;
   OnStopped stopped = {};
   // If there is no `state`, this gives the private data component a chain that was validated elsewhere. It must stay
   // valid for as long as the channel is joined.
-  follower::GetJudgedState judged = {};
+  committer::GetStateView state_view = {};
   // Makes the private data store wait for the last job from the previous time that the channel was joined. Pass the
   // same object each time within a process; it is borrowed like the ledger. Null means that no such job is running.
   std::weak_ptr<const void>* previous_private_store = nullptr;
@@ -91,16 +90,16 @@ struct ChannelSetup {
 
 // The settings of a channel's components. All channels of a node share them.
 struct ChannelSettings {
-  BlockCommitterConfig committer;  // Channel fills in the channel's name.
+  BlockAppenderConfig appender;  // Channel fills in the channel's name.
   election::ElectionConfig election;
   statetransfer::StateTransferConfig state;
   // Incarnation sets small_gap_blocks to the largest gap that gossip can repair by itself.
   statetransfer::StateTransferLimits state_limits;
   delivery::DeliverClientConfig deliver;
   std::vector<delivery::OrdererOverride> orderer_overrides;
-  privatedata::PrivateDataConfig private_data{};
-  privatedata::PrivateDataLimits private_data_limits{};
-  follower::FollowerConfig follower{};
+  privatestore::PrivateDataConfig private_data{};
+  privatestore::PrivateDataLimits private_data_limits{};
+  committer::CommitterConfig committer{};
   AgreementConfig agreement{};
   SupplyConfig supply{};
   ListingConfig listing{};  // Incarnation sets this to its own.
@@ -117,7 +116,7 @@ struct UpkeepPace {
 // What the channels of a node need to serve applications.
 struct ApplicationParts {
   base::Environment environment;  // the peer's
-  follower::ChannelViews& views;  // Each channel reports here when its view opens and closes.
+  committer::ChannelViews& views;  // Each channel reports here when its view opens and closes.
   ChannelChaincodes::Parts chaincodes;
   SnapshotFolder* snapshots = nullptr;  // If this is null, no snapshots are made.
 };
@@ -158,10 +157,10 @@ struct ChannelStatus {
   std::optional<delivery::DeliverState> deliver;
   statetransfer::StateTransferProgress state_transfer;
   std::optional<base::Error> trouble;                   // why blocks cannot be stored at the moment
-  privatedata::StoreUse private_data{};                 // the contents of the transient store
+  privatestore::StoreUse private_data{};                 // the contents of the transient store
   std::uint64_t missing_private_data = 0;               // committed private write sets that this peer lacks
   std::string private_data_trouble{};                   // why more may be missing, or empty
-  std::optional<follower::FollowerStatus> judgement{};  // the state of validation; empty if it is off
+  std::optional<committer::CommitterStatus> validation{};  // the state of validation; empty if it is off
   std::optional<Agreement> agreement{};                 // the last equal comparison of the world state
   // This says why no block can arrive, and what would help. It is empty if one can, or if it is too early to say.
   std::string obstacle{};
@@ -190,9 +189,9 @@ class Channel {
   std::vector<UnseenOrganization> FindUnseenOrganizations() const;
   const ledger::Ledger& ledger() const { return setup_.ledger; }
   // Tests and embedding programs offer blocks from other sources here.
-  ledger::BlockSink& blocks() { return committer_; }
+  ledger::BlockSink& blocks() { return appender_; }
   // Returns which block was last rejected, and why. Another source may still offer a valid copy of it.
-  const std::optional<base::Error>& last_refusal() const { return committer_.last_refusal(); }
+  const std::optional<base::Error>& last_refusal() const { return appender_.last_refusal(); }
   bool keeps_private_data() const { return private_data_ != nullptr; }
   // These return null if the channel has no store for private data.
   const privatedata::PrivateData* private_data() const { return private_data_.get(); }
@@ -202,7 +201,7 @@ class Channel {
     if (private_data_) private_data_->StoreWasRepaired();
   }
   // Returns whether validated blocks are not shown, because their private data is being fetched or stored.
-  bool is_held_for_private_data() const { return follower_ && follower_->shown().height < follower_->height(); }
+  bool is_held_for_private_data() const { return committer_ && committer_->shown().height < committer_->height(); }
   // Returns the progress of validation.
   ChannelProgress progress() const;
   // Returns what the channel does for applications, as of the last UpdateServing.
@@ -226,13 +225,13 @@ class Channel {
   // Ends a dispute about the world state on the operator's command. Returns false if there is none.
   bool DismissDispute() { return agreement_ && agreement_->DismissDispute(); }
   // Returns the component that validates the blocks and keeps the world state, or null if validation is off.
-  follower::Follower* follower() { return follower_.get(); }
+  committer::Committer* committer() { return committer_.get(); }
   // Returns the orderers that take transactions.
   services::OrderingService FindOrderers() const;
   // Returns what applications see, or null unless they are served. The view opens once the genesis block or the
   // snapshot is validated and the ledger is not being restored. A rebuild of the world state closes it, and opens
   // another.
-  follower::ChannelView* view() { return view_.get(); }
+  committer::ChannelView* view() { return view_.get(); }
   // Returns null while there is no view.
   ChannelChaincodes* chaincodes() const { return chaincodes_.get(); }
   // These return null if the channel does not offer that service.
@@ -262,16 +261,16 @@ class Channel {
   ChannelParts parts_;
   ChannelSetup setup_;
   ChannelSettings config_;
-  BlockCommitter committer_;
-  std::unique_ptr<follower::Follower> follower_;  // null if validation is off
+  BlockAppender appender_;
+  std::unique_ptr<committer::Committer> committer_;  // null if validation is off
   base::Handle growth_;
   std::unique_ptr<ChannelServing> serving_;
   std::unique_ptr<AgreementCheck> agreement_;                 // null if validation is off
   std::unique_ptr<privatedata::PrivateData> private_data_;    // null without a store for private data
-  std::optional<privatedata::CommittedReader> shown_values_;  // keeps the values that later blocks remove
+  std::optional<privatestore::CommittedReader> shown_values_;  // keeps the values that later blocks remove
   std::unique_ptr<IncompleteCollections> incomplete_;         // null without private data or validation
   std::unique_ptr<HeldPrivateBlocks> private_blocks_;         // null without private data or validation
-  std::unique_ptr<follower::ChannelView> view_;
+  std::unique_ptr<committer::ChannelView> view_;
   std::unique_ptr<ChannelChaincodes> chaincodes_;
   base::Handle view_growth_;
   base::Handle view_closing_;  // closes the view while everything that its calls use is still there

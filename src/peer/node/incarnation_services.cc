@@ -119,9 +119,9 @@ bool Incarnation::is_starting() const {
 // Returns whether a channel has no view yet and soon will.
 bool Incarnation::awaits_view() const {
   return std::ranges::any_of(channels_.All(), [](Channel* channel) {
-    if (channel->follower() == nullptr || channel->view() != nullptr) return false;
-    const follower::FollowerState state = channel->follower()->status().state;
-    return state != follower::FollowerState::kStopped && state != follower::FollowerState::kNotJudged;
+    if (channel->committer() == nullptr || channel->view() != nullptr) return false;
+    const committer::CommitterState state = channel->committer()->status().state;
+    return state != committer::CommitterState::kStopped && state != committer::CommitterState::kNotValidated;
   });
 }
 

@@ -136,8 +136,8 @@ OperationsResponse OperationsHandler::Network(const OperationsRequest& request) 
       .body = {}, .allow = {}, .headers = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}}};
   if (request.path == "/") {
     response.content_type = "text/html; charset=utf-8";
-    response.headers.emplace_back("Content-Security-Policy", view::PagePolicy() + "; frame-ancestors 'none'");
-    response.body = view::Page();
+    response.headers.emplace_back("Content-Security-Policy", webui::PagePolicy() + "; frame-ancestors 'none'");
+    response.body = webui::Page();
   } else if (request.path == "/transactions.json") {
     response.body =
         sources_.transactions && IsLoopbackName(request.host) ? sources_.transactions(request.since) : "null";

@@ -21,12 +21,12 @@ constexpr base::Duration kFolderChecked = std::chrono::seconds(2);
 
 }  // namespace
 
-follower::Follower* FindBeginning(RealPeer& peer, const std::string& channel) {
+committer::Committer* FindBeginning(RealPeer& peer, const std::string& channel) {
   node::Channel* const joined = peer.FindChannel(channel);
-  follower::Follower* const follower = joined == nullptr ? nullptr : joined->follower();
-  if (follower == nullptr || follower->height() > 0) return nullptr;
-  const follower::FollowerStatus status = follower->status();
-  return status.is_trouble() || status.state == follower::FollowerState::kNotJudged ? nullptr : follower;
+  committer::Committer* const committer = joined == nullptr ? nullptr : joined->committer();
+  if (committer == nullptr || committer->height() > 0) return nullptr;
+  const committer::CommitterStatus status = committer->status();
+  return status.is_trouble() || status.state == committer::CommitterState::kNotValidated ? nullptr : committer;
 }
 
 std::vector<std::string> ClientJoins::Channels() const {
@@ -44,12 +44,12 @@ void ClientJoins::Join(base::Bytes block, Done done) {
                     }));
 }
 
-// Services hear of what is judged before observers that register later.
+// Services hear of what is validated before observers that register later.
 void ClientJoins::WaitUntilServed(const std::string& channel, Done done) {
-  follower::Follower* const follower = FindBeginning(peer_, channel);
-  if (follower == nullptr) return done({});
+  committer::Committer* const committer = FindBeginning(peer_, channel);
+  if (committer == nullptr) return done({});
   const std::uint64_t id = Wait(std::move(done), kServedSoon);
-  waiting_.at(id).growth = follower->OnGrowth([this, id] { End(id, {}); });
+  waiting_.at(id).growth = committer->OnGrowth([this, id] { End(id, {}); });
 }
 
 void ClientJoins::JoinBySnapshot(std::string folder, Done done) {

@@ -13,17 +13,17 @@
 #include "runtime/reset_watch.h"
 #include "services/queries/channel_control.h"
 
-namespace grapevine::follower {
-class Follower;
+namespace grapevine::committer {
+class Committer;
 }
 
 namespace grapevine::runtime {
 
 class RealPeer;
 
-// The follower of a channel of which nothing is judged yet, and soon something will be: its next growth says that
-// clients are served. Null if there is no such follower.
-follower::Follower* FindBeginning(RealPeer& peer, const std::string& channel);
+// The committer of a channel of which nothing is validated yet, and soon something will be: its next growth says that
+// clients are served. Null if there is no such committer.
+committer::Committer* FindBeginning(RealPeer& peer, const std::string& channel);
 
 // One executor.
 class ClientJoins final : public services::ChannelControl {
@@ -33,7 +33,7 @@ class ClientJoins final : public services::ChannelControl {
       : executor_(executor), peer_(peer), log_(std::move(log)), resets_(peer, log_) {}
 
   // See ResetWatch.
-  void WatchResets(DataFolder& data, base::Workers& workers) { resets_.Begin(data, workers); }
+  void WatchResets(datafolder::DataFolder& data, base::Workers& workers) { resets_.Begin(data, workers); }
   void Follow(const std::string& channel) { resets_.Follow(channel); }
   const ResetWatch& resets() const { return resets_; }
 

@@ -169,7 +169,7 @@ void DetectAddress(const config::ConfigValues& values, config::ConfigReading& re
 // A node that shares the folder with a Fabric peer has a subfolder. What is there already goes before the key.
 void ChooseDataFolder(config::Configuration& configuration) {
   const std::string named = configuration.data_folder;
-  const std::string subfolder = OwnPartOf(named);
+  const std::string subfolder = datafolder::OwnPartOf(named);
   std::error_code error;
   if (named.empty() || fs::exists(named + "/grapevine", error) || error == std::errc::io_error) return;
   if (!configuration.shares_data_folder && !fs::exists(subfolder, error)) return;

@@ -37,7 +37,7 @@ bool FabricErasureWatch::IsPending(const std::string& name, const node::Channel&
   const auto found = channels_.find(name);
   if (found == channels_.end()) return parts_.channels().contains(name);
   const Channel& own = found->second;
-  return own.outcome.state != ErasureOutcome::State::kDone || !own.outcome.troubles.empty() ||
+  return own.outcome.state != datafolder::ErasureOutcome::State::kDone || !own.outcome.troubles.empty() ||
          own.purges != CountPurges(channel) || own.outcome.expires_with < channel.private_data()->gathered_to();
 }
 
@@ -49,7 +49,7 @@ std::vector<std::string> FabricErasureWatch::TroublesOf(const std::string& name)
 bool FabricErasureWatch::IsDue(const Channel& own, const node::Channel& channel) const {
   const base::SteadyTime now = environment_.executor.Now();
   if (channel.private_data()->gathered_to() == 0 || now < own.next_round) return false;
-  return own.outcome.state != ErasureOutcome::State::kDone || !own.outcome.troubles.empty() ||
+  return own.outcome.state != datafolder::ErasureOutcome::State::kDone || !own.outcome.troubles.empty() ||
          own.purges != CountPurges(channel) || now >= own.next_expiry;
 }
 
@@ -80,14 +80,14 @@ void FabricErasureWatch::Work(const std::string& name, node::Channel& channel) {
   Channel& own = channels_[name];
   const base::SteadyTime now = environment_.executor.Now();
   // Only a step that begins a round looks for expiry. Half of the time is left for the work.
-  const bool checks_expiry = now >= own.next_expiry && own.outcome.state != ErasureOutcome::State::kWorking;
+  const bool checks_expiry = now >= own.next_expiry && own.outcome.state != datafolder::ErasureOutcome::State::kWorking;
   if (checks_expiry) own.next_expiry = now + parts_.erase_expired_within / 2;
   own.height = channel.private_data()->gathered_to();
-  const auto source = std::make_shared<ErasureSource>(
-      ErasureSource{.channel = name,
+  const auto source = std::make_shared<datafolder::ErasureSource>(
+      datafolder::ErasureSource{.channel = name,
                     .organization = parts_.organization,
                     .store = parts_.store,
-                    .chain = std::make_unique<follower::JudgedBlocks>(channel.follower()->blocks()),
+                    .chain = std::make_unique<committer::ValidatedBlocks>(channel.committer()->blocks()),
                     .height = own.height,
                     .uses = channel.private_data()->collections(),
                     .is_new = std::exchange(own.is_new, false),
@@ -95,23 +95,23 @@ void FabricErasureWatch::Work(const std::string& name, node::Channel& channel) {
   is_working_ = true;
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk, [step = parts_.step, source] { return step(*source); },
-      [this, name, purges = CountPurges(channel)](base::Result<ErasureOutcome> outcome) {
+      [this, name, purges = CountPurges(channel)](base::Result<datafolder::ErasureOutcome> outcome) {
         Worked(name, purges, std::move(outcome));
       });
 }
 
-void FabricErasureWatch::Worked(const std::string& name, std::uint64_t purges, base::Result<ErasureOutcome> outcome) {
+void FabricErasureWatch::Worked(const std::string& name, std::uint64_t purges, base::Result<datafolder::ErasureOutcome> outcome) {
   is_working_ = false;
   const auto found = channels_.find(name);
   if (found == channels_.end() || found->second.is_new) return;
   Channel& own = found->second;
   const base::SteadyTime now = environment_.executor.Now();
   if (outcome) {
-    if (outcome->state == ErasureOutcome::State::kDone) {
+    if (outcome->state == datafolder::ErasureOutcome::State::kDone) {
       own.purges = purges;
       own.failures = 0;
       own.next_round = now + kErasureRoundPause;
-    } else if (outcome->state == ErasureOutcome::State::kWorking) {
+    } else if (outcome->state == datafolder::ErasureOutcome::State::kWorking) {
       outcome->troubles = own.outcome.troubles;
     } else {
       // The node may have lost values, so the earlier advice on CouchDB must not stay while it finds that out.
@@ -119,8 +119,8 @@ void FabricErasureWatch::Worked(const std::string& name, std::uint64_t purges, b
     }
   } else {
     own.next_round = now + base::DoublingPause(own.failures++, kErasureRoundPause, kLongestErasurePause);
-    outcome = ErasureOutcome{
-        .state = ErasureOutcome::State::kWaiting,
+    outcome = datafolder::ErasureOutcome{
+        .state = datafolder::ErasureOutcome::State::kWaiting,
         .troubles = {fmt::format("purged or expired values cannot be erased from the Fabric peer's files ({}): correct "
                                  "that, and the peer tries again",
                                  outcome.error().message)}};

@@ -27,7 +27,7 @@ class FabricErasureWatch {
     // Returns the running channels, which are valid until the end of the event.
     std::function<std::map<std::string, node::Channel*>()> channels;
     // Does one step on a worker.
-    std::function<base::Result<ErasureOutcome>(ErasureSource&)> step;
+    std::function<base::Result<datafolder::ErasureOutcome>(datafolder::ErasureSource&)> step;
   };
 
   FabricErasureWatch(base::Environment environment, Parts parts);
@@ -39,7 +39,7 @@ class FabricErasureWatch {
 
  private:
   struct Channel {
-    ErasureOutcome outcome{.state = ErasureOutcome::State::kWaiting};
+    datafolder::ErasureOutcome outcome{.state = datafolder::ErasureOutcome::State::kWaiting};
     bool is_new = true;
     std::uint64_t purges = 0;  // The last finished round has covered so many purges.
     std::uint64_t height = 0;  // The last step had this height.
@@ -51,7 +51,7 @@ class FabricErasureWatch {
   void Tick();
   bool IsDue(const Channel& own, const node::Channel& channel) const;
   void Work(const std::string& name, node::Channel& channel);
-  void Worked(const std::string& name, std::uint64_t purges, base::Result<ErasureOutcome> outcome);
+  void Worked(const std::string& name, std::uint64_t purges, base::Result<datafolder::ErasureOutcome> outcome);
 
   base::Environment environment_;
   const Parts parts_;

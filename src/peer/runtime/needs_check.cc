@@ -47,17 +47,17 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
   node::NeedsByChannel channels;
   const std::string& to = configuration.data_folder;
   const bool has_run = files.OpenForRead(to + "/grapevine/incarnation").has_value();
-  for (const std::string& channel : files.List(ChainsFolder(from)).value_or(std::vector<std::string>())) {
+  for (const std::string& channel : files.List(datafolder::ChainsFolder(from)).value_or(std::vector<std::string>())) {
     // After a take-over, the Fabric peer's blocks are outdated until it runs again. Until then it also keeps those of
     // a channel that was unjoined here.
-    const bool is_taken_over = has_run || files.List(ChainsFolder(to) + "/" + channel).has_value();
-    if (!IsChannelName(channel) || (is_taken_over && !IsFabricPeerRunning(from))) continue;
-    const bool has_snapshot = BeginsWithSnapshot(files, from, channel);
-    if (has_snapshot && LeftOutRecords(files, to).IsDismissed(channel).value_or(false)) continue;
-    const std::uint64_t bytes = BytesBelow(ChainsFolder(from) + "/" + channel);
+    const bool is_taken_over = has_run || files.List(datafolder::ChainsFolder(to) + "/" + channel).has_value();
+    if (!datafolder::IsChannelName(channel) || (is_taken_over && !datafolder::IsFabricPeerRunning(from))) continue;
+    const bool has_snapshot = datafolder::BeginsWithSnapshot(files, from, channel);
+    if (has_snapshot && datafolder::LeftOutRecords(files, to).IsDismissed(channel).value_or(false)) continue;
+    const std::uint64_t bytes = datafolder::BytesBelow(datafolder::ChainsFolder(from) + "/" + channel);
     const bool is_searched = bytes <= max_searched_bytes && !has_snapshot;
     if (is_searched) max_searched_bytes -= bytes;
-    auto needs = ReadFabricNeeds(files, configuration, from, channel, is_searched);
+    auto needs = datafolder::ReadFabricNeeds(files, configuration, from, channel, is_searched);
     if (!needs || !is_searched) {
       add(config::Severity::kNote, channel,
           needs ? "only its configuration was checked, not its chaincodes"

@@ -11,7 +11,7 @@
 
 namespace grapevine::runtime {
 
-using view::PeerIndex;
+using webui::PeerIndex;
 
 // One period of watching, from the first question until none has come for a while.
 class NetworkWatch::Look {
@@ -30,13 +30,13 @@ class NetworkWatch::Look {
     Again();
   }
 
-  const view::Record& record() const { return record_; }
+  const webui::Record& record() const { return record_; }
   // Too many peers, or this one has another identity since.
   bool is_over() const { return peers_.size() > watch_.config_.max_peers || !peers_.contains(peer_.pki_id()); }
 
  private:
   base::Duration Now() const { return watch_.executor_.Now() - begin_; }
-  view::Peer DescribeSelf() const {
+  webui::Peer DescribeSelf() const {
     return {.name = NameOf(peer_.identity().serialized_identity, peer_.endpoint()),
             .organization = peer_.configuration().organization,
             .endpoint = peer_.endpoint(),
@@ -57,7 +57,7 @@ class NetworkWatch::Look {
     LookAtHealth();
     LookAtLog();
     LookAtTraffic();
-    record_.SetState(Now(), 0, peer_.running() ? view::PeerState::kAlive : view::PeerState::kStopped);
+    record_.SetState(Now(), 0, peer_.running() ? webui::PeerState::kAlive : webui::PeerState::kStopped);
     if (!peer_.running()) return;
     LookAtMembers();
     LookAtStreams();
@@ -73,20 +73,20 @@ class NetworkWatch::Look {
 
   PeerIndex Find(const wire::PkiId& id) const {
     const auto found = peers_.find(id);
-    return found == peers_.end() ? view::kNobody : found->second;
+    return found == peers_.end() ? webui::kNobody : found->second;
   }
 
-  PeerIndex Meet(const gossip::Peer& member) {
+  PeerIndex Meet(const spreading::Peer& member) {
     const auto [name, is_new] = names_.try_emplace(member.pki_id);
     if (is_new) {
       const auto known = peer_.node()->gossip().identities().Get(member.pki_id);
       name->second = NameOf(known ? known->identity : base::Bytes(), member.endpoint);
     }
-    view::Peer description{.name = name->second,
+    webui::Peer description{.name = name->second,
                            .organization = member.organization,
                            .endpoint = member.endpoint,
                            .id = member.pki_id.ToHex().substr(0, 12)};
-    if (peer_.node()->arrival_survey().IsForeign(member.pki_id)) description.kind = view::PeerKind::kFabric;
+    if (peer_.node()->arrival_survey().IsForeign(member.pki_id)) description.kind = webui::PeerKind::kFabric;
     if (const auto found = peers_.find(member.pki_id); found != peers_.end()) {
       record_.SetPeer(found->second, std::move(description));
       return found->second;
@@ -96,23 +96,23 @@ class NetworkWatch::Look {
 
   void LookAtMembers() {
     const auto& membership = peer_.node()->gossip().membership();
-    std::map<wire::PkiId, view::PeerState> states;
-    for (const gossip::Peer& member : membership.Alive()) {
+    std::map<wire::PkiId, webui::PeerState> states;
+    for (const spreading::Peer& member : membership.Alive()) {
       Meet(member);
-      states[member.pki_id] = view::PeerState::kAlive;
+      states[member.pki_id] = webui::PeerState::kAlive;
     }
     for (const auto& member : membership.DeadMembers()) {
       Meet(member.peer);
-      states[member.peer.pki_id] = view::PeerState::kDead;
+      states[member.peer.pki_id] = webui::PeerState::kDead;
     }
     for (const auto& [id, index] : peers_) {
       if (index == 0) continue;
-      const auto state = states.contains(id) ? states[id] : view::PeerState::kUnknown;  // forgotten
+      const auto state = states.contains(id) ? states[id] : webui::PeerState::kUnknown;  // forgotten
       const auto before = std::exchange(states_[index], state);
       record_.SetState(Now(), index, state);
       if (before == state || is_first_) continue;
-      if (state == view::PeerState::kDead) Tell("nothing is heard of it any more", view::Severity::kWarning, index);
-      if (state == view::PeerState::kAlive) Tell("is there", view::Severity::kInfo, index);
+      if (state == webui::PeerState::kDead) Tell("nothing is heard of it any more", webui::Severity::kWarning, index);
+      if (state == webui::PeerState::kAlive) Tell("is there", webui::Severity::kInfo, index);
     }
     is_first_ = false;
   }
@@ -121,7 +121,7 @@ class NetworkWatch::Look {
     std::set<PeerIndex> open;
     for (const auto& state : peer_.node()->gossip().comm().Peers()) {
       const PeerIndex other = Find(state.pki_id);
-      if (other != view::kNobody && (state.outgoing || state.incoming > 0)) open.insert(other);
+      if (other != webui::kNobody && (state.outgoing || state.incoming > 0)) open.insert(other);
     }
     for (const auto& name : peer_.Channels()) {
       const node::Channel* channel = peer_.FindChannel(name);
@@ -129,7 +129,7 @@ class NetworkWatch::Look {
       const auto status = channel->status();
       if (status.deliver && !status.deliver->endpoint.empty()) open.insert(MeetOrderer(status.deliver->endpoint));
     }
-    open.erase(view::kNobody);
+    open.erase(webui::kNobody);
     for (const PeerIndex other : open) record_.SetStream(Now(), 0, other, true);
     for (const PeerIndex other : streams_) {
       if (!open.contains(other)) record_.SetStream(Now(), 0, other, false);
@@ -140,9 +140,9 @@ class NetworkWatch::Look {
   // Other nodes name orderers, too.
   PeerIndex MeetOrderer(const base::Endpoint& endpoint) {
     if (const auto found = orderers_.find(endpoint); found != orderers_.end()) return found->second;
-    if (endpoint.empty() || orderers_.size() >= watch_.config_.max_orderers) return view::kNobody;
-    const PeerIndex index = record_.AddPeer({.name = endpoint, .organization = {}, .kind = view::PeerKind::kOrderer});
-    record_.SetState(Now(), index, view::PeerState::kAlive);
+    if (endpoint.empty() || orderers_.size() >= watch_.config_.max_orderers) return webui::kNobody;
+    const PeerIndex index = record_.AddPeer({.name = endpoint, .organization = {}, .kind = webui::PeerKind::kOrderer});
+    record_.SetState(Now(), index, webui::PeerState::kAlive);
     return orderers_[endpoint] = index;
   }
 
@@ -152,13 +152,13 @@ class NetworkWatch::Look {
     const node::ChannelStatus status = channel->status();
     record_.SetProgress(Now(), 0, name,
                         {.height = status.height,
-                         .judged = status.judgement ? status.judgement->height : 0,
+                         .validated = status.validation ? status.validation->height : 0,
                          .missing = status.missing_private_data,
                          .leader = status.leader});
     std::set<PeerIndex> present;
     for (const auto& member : peer_.node()->gossip().PeersOfChannel(name)) {
       const PeerIndex known = Find(member.peer.pki_id);
-      const PeerIndex index = known == view::kNobody ? Meet(member.peer) : known;
+      const PeerIndex index = known == webui::kNobody ? Meet(member.peer) : known;
       present.insert(index);
       record_.SetProgress(
           Now(), index, name,
@@ -166,13 +166,13 @@ class NetworkWatch::Look {
     }
     // A peer that is alive but not in the channel has left it.
     for (const auto& [id, index] : peers_) {
-      if (index != 0 && states_[index] == view::PeerState::kAlive && !present.contains(index)) {
+      if (index != 0 && states_[index] == webui::PeerState::kAlive && !present.contains(index)) {
         record_.SetProgress(Now(), index, name, {});
       }
     }
     const wire::PkiId leader = status.leader ? peer_.pki_id() : status.leader_pki_id;
     if (std::exchange(channels_[name], leader) != leader && leader != wire::PkiId()) {
-      Tell("leads its organisation in " + name, view::Severity::kInfo, Find(leader));
+      Tell("leads its organisation in " + name, webui::Severity::kInfo, Find(leader));
     }
   }
 
@@ -182,7 +182,7 @@ class NetworkWatch::Look {
     const std::size_t left_out = all.size() - std::min<std::size_t>(all.size(), watch_.config_.max_new_blocks);
     for (const auto& [at, arrival] : std::span(all).subspan(left_out)) {
       const PeerIndex peer = Find(at);
-      if (peer == view::kNobody || arrival.time < begin_ || !channels_.contains(arrival.channel)) continue;
+      if (peer == webui::kNobody || arrival.time < begin_ || !channels_.contains(arrival.channel)) continue;
       const bool is_ordered = arrival.way == node::ArrivalWay::kOrderer;
       record_.AddArrival(std::min(arrival.time - begin_, Now()),
                          {.peer = peer,
@@ -193,18 +193,18 @@ class NetworkWatch::Look {
     }
   }
 
-  static view::Way WayOf(node::ArrivalWay way) {
+  static webui::Way WayOf(node::ArrivalWay way) {
     switch (way) {
       case node::ArrivalWay::kOrderer:
-        return view::Way::kOrderer;
+        return webui::Way::kOrderer;
       case node::ArrivalWay::kGossip:
-        return view::Way::kGossip;
+        return webui::Way::kGossip;
       case node::ArrivalWay::kStateTransfer:
-        return view::Way::kStateTransfer;
+        return webui::Way::kStateTransfer;
       case node::ArrivalWay::kUnknown:
         break;
     }
-    return view::Way::kUnknown;
+    return webui::Way::kUnknown;
   }
 
   void LookAtTraffic() {
@@ -225,10 +225,10 @@ class NetworkWatch::Look {
     for (const auto& check : CheckHealth(peer_)) {
       const std::string trouble = check.component + ": " + (check.subject.empty() ? check.reason : check.subject);
       troubles.insert(trouble);
-      if (!troubles_.contains(trouble)) Tell(check.component + ": " + check.reason, view::Severity::kError, 0);
+      if (!troubles_.contains(trouble)) Tell(check.component + ": " + check.reason, webui::Severity::kError, 0);
     }
     for (const auto& trouble : troubles_) {
-      if (!troubles.contains(trouble)) Tell("is over: " + trouble, view::Severity::kInfo, 0);
+      if (!troubles.contains(trouble)) Tell("is over: " + trouble, webui::Severity::kInfo, 0);
     }
     troubles_ = std::move(troubles);
   }
@@ -236,12 +236,12 @@ class NetworkWatch::Look {
   void LookAtLog() {
     for (const auto& line : watch_.log_.SeriousAfter(last_line_)) {
       last_line_ = line.number;
-      Tell(line.text, line.level == base::LogLevel::kError ? view::Severity::kError : view::Severity::kWarning, 0,
+      Tell(line.text, line.level == base::LogLevel::kError ? webui::Severity::kError : webui::Severity::kWarning, 0,
            /*is_from_log=*/true);
     }
   }
 
-  void Tell(std::string text, view::Severity severity, PeerIndex peer, bool is_from_log = false) {
+  void Tell(std::string text, webui::Severity severity, PeerIndex peer, bool is_from_log = false) {
     if (text.size() > watch_.config_.max_event_bytes) text.resize(watch_.config_.max_event_bytes);
     record_.AddEvent(Now(), {.text = std::move(text), .severity = severity, .peer = peer, .is_from_log = is_from_log});
   }
@@ -249,11 +249,11 @@ class NetworkWatch::Look {
   const NetworkWatch& watch_;
   RealPeer& peer_;
   const base::SteadyTime begin_;
-  view::Record record_;
+  webui::Record record_;
   bool is_first_ = true;  // what is so at the first look is no news
   std::map<wire::PkiId, PeerIndex> peers_;
   std::map<wire::PkiId, std::string> names_;
-  std::map<PeerIndex, view::PeerState> states_;
+  std::map<PeerIndex, webui::PeerState> states_;
   std::map<base::Endpoint, PeerIndex> orderers_;
   std::set<PeerIndex> streams_;
   std::map<std::string, wire::PkiId> channels_;  // with who leads the own organisation there
@@ -274,7 +274,7 @@ std::string NetworkWatch::AnswerWithoutLog(std::string_view cursor) {
                         "has logged a line; to see it here, open the page as localhost, or enable operations.tls");
 }
 
-const view::Record& NetworkWatch::Watch() {
+const webui::Record& NetworkWatch::Watch() {
   if (look_ == nullptr || look_->is_over()) look_ = std::make_unique<Look>(*this);
   end_ = executor_.After(config_.patience, [this] { look_.reset(); });
   return look_->record();

@@ -24,7 +24,7 @@ struct NetworkWatchConfig {
   std::size_t max_event_bytes = 1000;
   std::uint64_t max_new_blocks = 10'000;  // per look and peer; only the newest count
   std::size_t max_orderers = 200;         // ever seen; further ones are left out
-  view::RecordLimits limits{.max_changes = 50'000, .max_arrivals = 50'000, .max_events = 2000};
+  webui::RecordLimits limits{.max_changes = 50'000, .max_arrivals = 50'000, .max_events = 2000};
 };
 
 // Looks only while a client asks, and costs nothing else. One executor, the peer's; what it refers to must outlive it.
@@ -36,7 +36,7 @@ class NetworkWatch {
   NetworkWatch(const NetworkWatch&) = delete;
   NetworkWatch& operator=(const NetworkWatch&) = delete;
 
-  // Returns the record in the format of view::Record::ToJson.
+  // Returns the record in the format of webui::Record::ToJson.
   std::string Answer(std::string_view cursor);
   // Does the same, but the log's warnings come without their texts.
   std::string AnswerWithoutLog(std::string_view cursor);
@@ -44,7 +44,7 @@ class NetworkWatch {
  private:
   class Look;
 
-  const view::Record& Watch();
+  const webui::Record& Watch();
 
   base::Executor& executor_;
   RealPeer& peer_;

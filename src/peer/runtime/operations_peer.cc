@@ -78,8 +78,8 @@ std::vector<FailedCheck> CheckHealth(RealPeer& peer) {
                         .reason = "channel " + name + " " + status.supply.trouble,
                         .subject = "channel " + name + " is behind"});
     }
-    if (status.judgement && status.judgement->is_trouble()) {
-      failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
+    if (status.validation && status.validation->is_trouble()) {
+      failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.validation->reason});
     }
     if (const std::string supplied = channel->rescue_trouble(); !supplied.empty()) {
       failed.push_back({.component = "gossip", .reason = "channel " + name + ": " + supplied});

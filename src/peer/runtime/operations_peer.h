@@ -14,7 +14,7 @@
 namespace grapevine::runtime {
 
 // What is wrong with the peer now: it does not run, a certificate has expired, a channel can get no blocks, its ledger
-// takes none, they cannot be judged, private data was lost or cannot be kept, or the channel is stopped.
+// takes none, they cannot be validated, private data was lost or cannot be kept, or the channel is stopped.
 // The peer also endorses nothing after a rollback. /troubles answers with this list.
 std::vector<FailedCheck> CheckHealth(RealPeer& peer);
 // Lists only what a restart of the process cures, for /healthz: Kubernetes kills a peer that fails there.

@@ -90,7 +90,7 @@ class FolderHost final : public node::ChannelHost {
 
   Result<Inventory> ListChannels() override {
     GRAPEVINE_ASSIGN(const auto& names, parts_.data.Channels());
-    GRAPEVINE_ASSIGN(const auto& left_out, LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read());
+    GRAPEVINE_ASSIGN(const auto& left_out, datafolder::LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read());
     Inventory found{.joined = names, .paused = parts_.data.PausedChannels()};
     for (const auto& [name, reason] : left_out) {
       if (parts_.data.HasLedger(name)) continue;
@@ -102,10 +102,10 @@ class FolderHost final : public node::ChannelHost {
 
   std::string LedgerFolder(const std::string& name) const override { return parts_.data.LedgerFolder(name); }
 
-  Result<StoredChannel> OpenLedger(const std::string& name, ledger::ChainStart start,
+  Result<datafolder::StoredChannel> OpenLedger(const std::string& name, ledger::ChainStart start,
                                    const ledger::StopAsked& stop_asked) override {
-    if (stop_asked) return OpenStoredChannelUntil(parts_.data, name, std::move(start), stop_asked);
-    return OpenStoredChannel(parts_.data, name, std::move(start), parts_.stop);
+    if (stop_asked) return datafolder::OpenStoredChannelUntil(parts_.data, name, std::move(start), stop_asked);
+    return datafolder::OpenStoredChannel(parts_.data, name, std::move(start), parts_.stop);
   }
 
   // The mark keeps the next start from joining the channel again. The ledger may have been removed.
@@ -114,7 +114,7 @@ class FolderHost final : public node::ChannelHost {
   }
 
   Result<void> Dismiss(const std::string& name) override {
-    return LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Dismiss(name);
+    return datafolder::LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Dismiss(name);
   }
 
   Job<void> MarkJoined(const std::string& name, const ledger::Ledger& ledger) override {
@@ -125,7 +125,7 @@ class FolderHost final : public node::ChannelHost {
   }
 
   Job<Draft> CopySnapshot(std::string&& folder, const std::vector<std::string>& running) override {
-    SnapshotTaker taker{.organization = parts_.configuration.organization,
+    datafolder::SnapshotTaker taker{.organization = parts_.configuration.organization,
                         .chains = parts_.data.chains_folder(),
                         .channels = running,  // the others are found out later
                         .database = {}};
@@ -134,11 +134,11 @@ class FolderHost final : public node::ChannelHost {
     }
     return [&data = parts_.data, &disk = parts_.disk, from = std::move(folder), taker = std::move(taker),
             stop = parts_.stop]() -> Result<Draft> {
-      GRAPEVINE_ASSIGN(auto&& begun, DraftSnapshotLedger(disk, from, taker, stop));
+      GRAPEVINE_ASSIGN(auto&& begun, datafolder::DraftSnapshotLedger(disk, from, taker, stop));
       const std::string name = begun.info.channel;
-      return Draft{name, [&data, name, draft = std::move(begun.folder), stop]() -> Result<StoredChannel> {
+      return Draft{name, [&data, name, draft = std::move(begun.folder), stop]() -> Result<datafolder::StoredChannel> {
                      GRAPEVINE_TRY(draft != nullptr ? data.BeginLedger(name, *draft) : Result<void>());
-                     return OpenStoredChannel(data, name, {}, stop);
+                     return datafolder::OpenStoredChannel(data, name, {}, stop);
                    }};
     };
   }
@@ -147,7 +147,7 @@ class FolderHost final : public node::ChannelHost {
     return ReadJoinedName(block, parts_.configuration.organization, relatives);
   }
 
-  Result<msp::ChannelConfigPtr> Trust(const std::string& name, const StoredChannel& stored, Relatives relatives,
+  Result<msp::ChannelConfigPtr> Trust(const std::string& name, const datafolder::StoredChannel& stored, Relatives relatives,
                                       msp::MspMessageCrypto* crypto) override {
     const auto config = stored.ReadConfig(relatives);
     if (!config) return base::Wrap(config.error(), "its newest configuration cannot be applied");

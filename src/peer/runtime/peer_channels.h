@@ -23,7 +23,7 @@ namespace grapevine::runtime {
 // Borrowed, and must outlive the channels.
 struct PeerChannelsParts {
   base::Environment environment;  // its jobs must end before `data` goes
-  DataFolder& data;
+  datafolder::DataFolder& data;
   PeerTls& tls;
   const config::Configuration& configuration;
   const RealPeerHooks& hooks;

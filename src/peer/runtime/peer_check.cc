@@ -220,7 +220,7 @@ class Checker {
     constexpr std::string_view kKey = "peer.fileSystemPath";
     const std::string& folder = configuration_.data_folder;
     if (folder.empty()) return Error(kKey, folder, "there is no place for ledgers", "set it to a folder");
-    DataFolderState state = CheckDataFolder(folder);
+    datafolder::DataFolderState state = datafolder::CheckDataFolder(folder);
     if (state.obstacle) {
       Error(kKey, folder, std::move(state.obstacle->rule), std::move(state.obstacle->remedy));
     } else if (state.is_in_use) {
@@ -228,7 +228,7 @@ class Checker {
       Warn(kKey, folder, "a peer runs with this folder, so no second one can start, and its ports are not checked",
            "if it is not this one, stop it or choose another folder");
     } else if (const std::string& shared = configuration_.shared_folder;
-               !shared.empty() && IsFabricPeerRunning(shared)) {
+               !shared.empty() && datafolder::IsFabricPeerRunning(shared)) {
       is_running_ = true;
       Warn(kKey, shared, "a Fabric peer runs with this folder, so the ports are not checked",
            "stop it before this peer starts");

@@ -15,7 +15,7 @@
 
 namespace grapevine::runtime {
 
-// The rules for a peer's own MSP: the newest. Each channel judges its identity by its own.
+// The rules for a peer's own MSP: the newest. Each channel validates its identity by its own.
 inline constexpr msp::MspVersion kLocalMspVersion = msp::MspVersion::kV3_0;
 
 struct PeerFiles {

@@ -20,7 +20,7 @@ struct StoreInbox {
 };
 
 bool IsValidated(node::Channel& channel) {
-  return channel.follower() != nullptr && channel.follower()->work_state() != follower::FollowerState::kNotJudged;
+  return channel.committer() != nullptr && channel.committer()->work_state() != committer::CommitterState::kNotValidated;
 }
 
 std::vector<std::string> RelayedChannelsOf(RealPeer& peer) {
@@ -47,14 +47,14 @@ void RealPeer::SuperviseStores() {
     const std::scoped_lock lock(inbox->mutex);
     inbox->is_open = false;
   });
-  const ReportStoreError report = [this, inbox](const StoreError& error) {
+  const datafolder::ReportStoreError report = [this, inbox](const datafolder::StoreError& error) {
     const std::scoped_lock lock(inbox->mutex);
     if (!inbox->is_open) return;
     host_.loop.Post([this, inbox, error] {
       if (inbox->is_open) core_->stores()->Handle(error);
     });
   };
-  DataFolder* const data = data_.get();
+  datafolder::DataFolder* const data = data_.get();
   data->ReportErrorsTo(report);
   core_->SuperviseStores({.probe_index = [data] { return data->block_index({}).Write({}, true); },
                           .probe_private_data = [data] { return data->private_data().Write({}, true); },

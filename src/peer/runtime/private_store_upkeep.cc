@@ -28,19 +28,19 @@ bool HasSetAsideFiles(const OnDemandIndex& store) {
 }
 
 // Returns whether the channel has compared the store with its blocks since this damage, and has all its sets.
-bool LacksNoPrivateData(const privatedata::CommittedStore& store, const std::string& mark) {
+bool LacksNoPrivateData(const privatestore::CommittedStore& store, const std::string& mark) {
   if (!store.progress() || store.progress()->damage != mark || store.progress()->lost_to > 0) return false;
   return std::ranges::all_of(store.uses(), [](const auto& use) { return use.second.missing == 0; });
 }
 
 // Removals from before the damage count too, because nothing tells whether they had left the old files.
 bool HasPurgedOrExpired(const base::KeyValueIndex& index, const std::string& channel,
-                        const privatedata::CommittedStore& store) {
+                        const privatestore::CommittedStore& store) {
   bool has_removed = std::ranges::any_of(store.uses(), [&](const auto& use) {
     return use.second.purged + use.second.expired > 0 || store.ReadUnrecordedEnd(use.first, 0).value_or(0) > 0;
   });
   // Only this record shows the expiry of a part of a set.
-  const auto scanned = index.Scan(channel + '\0' + privatedata::kRemovedKind, [&](base::ByteView, base::ByteView) {
+  const auto scanned = index.Scan(channel + '\0' + privatestore::kRemovedKind, [&](base::ByteView, base::ByteView) {
     has_removed = true;
     return false;
   });
@@ -49,7 +49,7 @@ bool HasPurgedOrExpired(const base::KeyValueIndex& index, const std::string& cha
 
 // Returns whether the files are gone, which the operator may also have seen to. The store `is_sound` if no search for
 // damage is under way.
-bool RemoveReplacedFiles(DataFolder& data, const std::vector<std::string>& relayed, const std::string& mark,
+bool RemoveReplacedFiles(datafolder::DataFolder& data, const std::vector<std::string>& relayed, const std::string& mark,
                          bool is_sound) {
   OnDemandIndex& index = data.private_data();
   if (!HasSetAsideFiles(index)) return true;
@@ -57,7 +57,7 @@ bool RemoveReplacedFiles(DataFolder& data, const std::vector<std::string>& relay
   if (!index.IsOpen() || !channels) return false;
   bool is_replaced = is_sound;
   for (const std::string& channel : *channels) {
-    privatedata::CommittedStore store(index, channel);
+    privatestore::CommittedStore store(index, channel);
     const bool is_loaded = store.Load().has_value();
     if (is_loaded && HasPurgedOrExpired(index, channel, store)) return index.RemoveSetAside(mark).has_value();
     if (std::ranges::count(relayed, channel) == 0 && !(is_loaded && LacksNoPrivateData(store, mark)))

@@ -21,7 +21,7 @@ namespace grapevine::runtime {
 class PrivateStoreUpkeep {
  public:
   struct Parts {
-    DataFolder& data;  // It must outlive the jobs of the environment's workers.
+    datafolder::DataFolder& data;  // It must outlive the jobs of the environment's workers.
     std::stop_token stop;
     base::Duration scrub_interval{};  // Zero means that a sound store is not read again.
     // Lets each channel find out what it has lost.

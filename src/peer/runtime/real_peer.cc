@@ -241,7 +241,7 @@ Result<void> RealPeer::Open() {
 }
 
 Result<void> RealPeer::OpenDataFolder() {
-  GRAPEVINE_ASSIGN(data_, DataFolder::Open(host_.files, configuration_.data_folder));
+  GRAPEVINE_ASSIGN(data_, datafolder::DataFolder::Open(host_.files, configuration_.data_folder));
   if (!data_->discarded_index().empty()) {
     log_.Warn("the index of blocks is rebuilt: {}", data_->discarded_index());
   }
@@ -397,7 +397,7 @@ node::NodeConfig RealPeer::MakeNodeConfig(std::uint64_t last_incarnation) const 
   membership.last_incarnation = last_incarnation;
   config.listing = {.endpoint = external_endpoint_, .always = configuration_.always_listed};
   config.channel = node::ToChannelSettings(configuration_);
-  node::ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
+  node::ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.committer);
   config.channel.orderer_overrides = files_.overrides;
   node::MemoryBudget(configuration_).Fit(config);
   if (hooks_.node_config) hooks_.node_config(config);

@@ -45,13 +45,16 @@ class PeerReadiness;
 struct HostCondition;
 }  // namespace grapevine::node
 
+namespace grapevine::datafolder {
+struct ErasureOutcome;
+struct ErasureSource;
+}  // namespace grapevine::datafolder
+
 namespace grapevine::runtime {
 
 class FabricErasureWatch;
 class PrivateStoreUpkeep;
 class TokenWork;
-struct ErasureOutcome;
-struct ErasureSource;
 using Declarations = node::Declarations;
 using PeerReadiness = node::PeerReadiness;
 
@@ -81,9 +84,9 @@ struct RealPeerHooks : PeerHooks {
   // while it listens, also while it replaces those services.
   std::function<std::unique_ptr<base::Server>(base::Server&)> application_server = {};
   // Gets the function to which the Fabric peer's stores report errors. It returns a job that tries a write to them.
-  std::function<std::function<base::Result<void>()>(ReportStoreError)> fabric_stores = {};
+  std::function<std::function<base::Result<void>()>(datafolder::ReportStoreError)> fabric_stores = {};
   // Runs on a worker, and does one step of erasing purged and expired values from the Fabric peer's stores.
-  std::function<base::Result<ErasureOutcome>(ErasureSource&)> erase_fabric_values = {};
+  std::function<base::Result<datafolder::ErasureOutcome>(datafolder::ErasureSource&)> erase_fabric_values = {};
 };
 
 // These are the PeerOptions, with the files as a value, more hooks and one more option.
@@ -270,8 +273,8 @@ class RealPeer final : public Peer {
   base::Endpoint listening_;  // with the real port; the same after a restart
   base::Endpoint endpoint_;
   base::Endpoint external_endpoint_;  // published while the peer is listed
-  std::unique_ptr<DataFolder> data_;
-  SnapshotStore snapshots_{host_.files, configuration_};
+  std::unique_ptr<datafolder::DataFolder> data_;
+  datafolder::SnapshotStore snapshots_{host_.files, configuration_};
   TrackedWorkers workers_;  // its jobs use the data folder and the snapshots
   std::unique_ptr<PrivateStoreUpkeep> private_upkeep_;
   std::unique_ptr<FabricErasureWatch> fabric_erasure_;

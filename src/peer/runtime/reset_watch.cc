@@ -14,7 +14,7 @@
 
 namespace grapevine::runtime {
 
-void ResetWatch::Begin(DataFolder& data, base::Workers& workers) {
+void ResetWatch::Begin(datafolder::DataFolder& data, base::Workers& workers) {
   data_ = &data;
   workers_ = &workers;
   const auto channels = data.Channels();
@@ -54,8 +54,8 @@ void ResetWatch::Follow(const std::string& channel) {
   if (reset == resets_.end()) return;
   node::Channel* const joined = peer_.FindChannel(channel);
   if (joined == nullptr) return;
-  follower::Follower* const follower = joined->follower();
-  if (follower != nullptr) reset->second.next = follower->OnGrowth([this, channel] { Look(channel); });
+  committer::Committer* const committer = joined->committer();
+  if (committer != nullptr) reset->second.next = committer->OnGrowth([this, channel] { Look(channel); });
   Look(channel);
 }
 
@@ -71,11 +71,11 @@ void ResetWatch::Look(const std::string& channel) {
       });
 }
 
-// Where nothing is judged nobody relies on it either.
+// Where nothing is validated nobody relies on it either.
 bool ResetWatch::IsComplete(const std::string& channel, std::uint64_t height) const {
-  const follower::Follower* const follower = peer_.FindChannel(channel)->follower();
-  return follower == nullptr || follower->height() >= height ||
-         follower->status().state == follower::FollowerState::kNotJudged;
+  const committer::Committer* const committer = peer_.FindChannel(channel)->committer();
+  return committer == nullptr || committer->height() >= height ||
+         committer->status().state == committer::CommitterState::kNotValidated;
 }
 
 bool ResetWatch::is_over() const {

@@ -8,9 +8,12 @@
 
 #include "base/environment.h"
 
+namespace grapevine::datafolder {
+class DataFolder;
+}
+
 namespace grapevine::runtime {
 
-class DataFolder;
 class RealPeer;
 
 // One executor.
@@ -21,10 +24,10 @@ class ResetWatch {
 
   // Looks for marks in the ledgers' folders. Call it once, before the peer runs. `data` and `workers` are borrowed; the
   // workers must have ended their jobs when `data` goes.
-  void Begin(DataFolder& data, base::Workers& workers);
+  void Begin(datafolder::DataFolder& data, base::Workers& workers);
   // The peer takes part in a channel from now on, for the first time or again.
   void Follow(const std::string& channel);
-  // Whether all that the peer is in are complete, and judged.
+  // Whether all that the peer is in are complete, and validated.
   bool is_over() const;
   // Says why the channel keeps the peer from endorsing, and what ends that. Empty if it does not.
   std::string Describe(const std::string& channel) const;
@@ -42,7 +45,7 @@ class ResetWatch {
 
   RealPeer& peer_;
   base::Logger log_;
-  DataFolder* data_ = nullptr;
+  datafolder::DataFolder* data_ = nullptr;
   base::Workers* workers_ = nullptr;
   std::map<std::string, Reset> resets_;  // by channel
 };

@@ -9,23 +9,23 @@
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/way_back.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
-void SharedFolder::Attach(RealPeerHooks& hooks) {
+void SharedFolder::Attach(runtime::RealPeerHooks& hooks) {
   is_attached_ = true;
-  const auto source_of = [](const ChannelStorage& storage) {
+  const auto source_of = [](const runtime::ChannelStorage& storage) {
     return MirrorSource{.private_data = storage.private_data,
                         .read_block = [blocks = storage.blocks](std::uint64_t number) { return blocks.Read(number); },
                         .stop_asked = [stop = storage.stop] { return stop.stop_requested(); }};
   };
-  hooks.joining = [this, source_of](const ChannelStorage& storage) {
+  hooks.joining = [this, source_of](const runtime::ChannelStorage& storage) {
     way_back_->ImportLeftOut(storage.channel, source_of(storage));
     return way_back_->Prepare(storage.channel, source_of(storage));
   };
   // The hook owns the indexes, because a peer keeps its hooks until its last job has ended.
   // A peer that reopens its channels has ended their jobs, and passes a new stop token.
   using Indexes = std::map<std::string, std::pair<std::stop_token, std::unique_ptr<base::KeyValueIndex>>>;
-  hooks.private_data = [this, source_of, indexes = std::make_shared<Indexes>()](const ChannelStorage& storage) {
+  hooks.private_data = [this, source_of, indexes = std::make_shared<Indexes>()](const runtime::ChannelStorage& storage) {
     auto& [stop, index] = (*indexes)[storage.channel];
     if (index == nullptr || stop != storage.stop) index = way_back_->Wrap(storage.channel, source_of(storage));
     stop = storage.stop;
@@ -38,4 +38,4 @@ void SharedFolder::Attach(RealPeerHooks& hooks) {
   };
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -26,10 +26,10 @@ base::Handle VisitRunOfOneBlock(base::Workers& workers, OrderedChannel& channel,
 
 }  // namespace
 
-VisitRun RunsOf(const follower::ChannelView& channel) {
+VisitRun RunsOf(const committer::ChannelView& channel) {
   return [&channel](std::uint64_t first, std::uint64_t last, UseRun use, base::Task done) {
     return channel.ReadState(
-        [first, last, use = std::move(use)](const follower::JudgedState& state) mutable {
+        [first, last, use = std::move(use)](const committer::StateView& state) mutable {
           use(state.ReadRun(first, last, ledger::kRunBytes));
           return true;
         },

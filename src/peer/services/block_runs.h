@@ -22,7 +22,7 @@ using UseRun = std::move_only_function<void(base::Result<ledger::BlockRun>)>;
 using VisitRun = std::function<base::Handle(std::uint64_t first, std::uint64_t last, UseRun use, base::Task done)>;
 
 // The results borrow the arguments. A block that is not in the ledger yet is a run of its own.
-VisitRun RunsOf(const follower::ChannelView& channel);
+VisitRun RunsOf(const committer::ChannelView& channel);
 VisitRun RunsOf(base::Workers& workers, OrderedChannel& channel);
 
 // Passes such a run to `encode` on a worker, and its result to `done`.

@@ -11,7 +11,7 @@
 
 namespace grapevine::services {
 
-// Every peer that judges names `_lifecycle` among its chaincodes. The gateway of a node may pass calls on, and the
+// Every peer that validates names `_lifecycle` among its chaincodes. The gateway of a node may pass calls on, and the
 // metadata, which Fabric's peers leave empty, says so: other nodes ask this one as an endorser only.
 inline constexpr char kPassesCallsOn[] = "passes calls on";
 inline wire::Chaincode LifecycleOfNode() {

@@ -24,7 +24,7 @@ struct OrderingService {
   bool is_byzantine = false;
 };
 
-// All blocks that are stored, judged or not. What their metadata says about transactions may be anybody's claim.
+// All blocks that are stored, validated or not. What their metadata says about transactions may be anybody's claim.
 // Use it on one executor. Every callback runs as an event of its own; destroying a handle suppresses it.
 class OrderedChannel {
  public:
@@ -46,12 +46,12 @@ class OrderedChannel {
   virtual const OrderingService& ordering_service() const = 0;
   // Returns a ledger whose blocks may be read in runs instead of by ReadBlock, or null.
   virtual const ledger::Ledger* stored_blocks() const { return nullptr; }
-  follower::ServiceStates& states() { return states_; }
+  committer::ServiceStates& states() { return states_; }
 
  private:
-  follower::ServiceStates states_;
+  committer::ServiceStates states_;
 };
 
-using OrderedChannels = follower::ChannelDirectory<OrderedChannel>;
+using OrderedChannels = committer::ChannelDirectory<OrderedChannel>;
 
 }  // namespace grapevine::services

@@ -15,7 +15,7 @@
 
 namespace grapevine::services {
 
-// The permission to use a resource of a channel, granted on a signed request. It ends with the identity, and is judged
+// The permission to use a resource of a channel, granted on a signed request. It ends with the identity, and is checked
 // again under each new configuration. One executor.
 class Permission {
  public:
@@ -23,7 +23,7 @@ class Permission {
   // new configuration: the workers have others to serve besides.
   Permission(const base::Environment& environment, Turns& turns, msp::ProofTurns& proofs,
              const msp::ProofTurns::Client& connection, endorsement::KnownCreators& clients,
-             const follower::ChannelView& channel, std::string resource, msp::SignedData request)
+             const committer::ChannelView& channel, std::string resource, msp::SignedData request)
       : environment_(environment),
         turns_(turns),
         proofs_(proofs),
@@ -49,7 +49,7 @@ class Permission {
   msp::ProofTurns& proofs_;
   msp::ProofTurns::Client connection_;
   endorsement::KnownCreators& clients_;
-  const follower::ChannelView& channel_;
+  const committer::ChannelView& channel_;
   std::string resource_;
   msp::SignedData request_;
   bool granted_ = false;

@@ -5,11 +5,11 @@
 
 #include "webui/page_parts.h"
 
-namespace grapevine::view {
+namespace grapevine::webui {
 
 // Returns the Content-Security-Policy that allows this script and style, and requests to the page's own server.
 std::string PolicyOf(const PageParts& parts);
 // Returns the HTML with policy, style and script in their places.
 std::string Assemble(const PageParts& parts);
 
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

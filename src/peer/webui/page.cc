@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "webui/assembled_page.h"
 
-namespace grapevine::view {
+namespace grapevine::webui {
 namespace {
 
 void FillIn(std::string& html, std::string_view place, std::string_view text) {
@@ -59,4 +59,4 @@ std::string PageWith(const Record& record) {
   return html;
 }
 
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

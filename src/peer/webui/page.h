@@ -5,7 +5,7 @@
 
 #include "webui/record.h"
 
-namespace grapevine::view {
+namespace grapevine::webui {
 
 // Returns the page without data: it asks its server for network.json.
 const std::string& Page();
@@ -14,4 +14,4 @@ std::string PageWith(const Record& record);
 // The Content-Security-Policy that both name, for a server that says more of it.
 const std::string& PagePolicy();
 
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

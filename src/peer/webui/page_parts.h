@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-namespace grapevine::view {
+namespace grapevine::webui {
 
 struct PageParts {
   std::string_view html;  // with places for the others
@@ -14,4 +14,4 @@ struct PageParts {
 };
 extern const PageParts kPageParts;
 
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

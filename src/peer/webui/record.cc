@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-namespace grapevine::view {
+namespace grapevine::webui {
 
 std::size_t Record::Names::Find(const std::string& name) {
   const auto found = std::ranges::find(all, name);
@@ -94,4 +94,4 @@ void Record::SetVerdict(std::vector<std::string> sentences, std::vector<std::str
 
 void Record::SetExpectations(std::vector<Expectation> expectations) { expectations_ = std::move(expectations); }
 
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

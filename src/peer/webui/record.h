@@ -16,7 +16,7 @@
 
 #include "base/executor.h"
 
-namespace grapevine::view {
+namespace grapevine::webui {
 
 // How many things of one kind have changed over time. Old changes are thinned out, the newest half stays whole.
 // One thread.
@@ -101,7 +101,7 @@ enum class PeerState { kUnknown, kAlive, kDead, kStopped, kUnreachable };
 // A peer's progress in a channel. A height of 0 means that it has not joined the channel.
 struct Progress {
   std::uint64_t height = 0;
-  std::uint64_t judged = 0;   // the number of validated blocks, or 0 if unknown
+  std::uint64_t validated = 0;   // the number of validated blocks, or 0 if unknown
   std::uint64_t missing = 0;  // private write sets that it is still fetching
   bool leader = false;        // pulls from the ordering service for its organisation
   bool operator==(const Progress&) const = default;
@@ -228,4 +228,4 @@ class Record {
   std::vector<std::string> notes_;
 };
 
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

@@ -10,7 +10,7 @@
 #include "base/ascii.h"
 #include "webui/record.h"
 
-namespace grapevine::view {
+namespace grapevine::webui {
 
 using Json = nlohmann::ordered_json;
 
@@ -111,7 +111,7 @@ std::string Record::ToJson(std::string_view cursor, std::string_view log_substit
              [&](const auto& change) { append("{},{}", change.key, static_cast<int>(change.value)); });
   AppendRows(out, "progress", progress_.changes(), since, [&](const auto& change) {
     const Progress& progress = change.value;
-    append("{},{},{},{},{},{:d}", change.key.first, change.key.second, progress.height, progress.judged,
+    append("{},{},{},{},{},{:d}", change.key.first, change.key.second, progress.height, progress.validated,
            progress.missing, progress.leader);
   });
   AppendRows(out, "streams", streams_.changes(), since,
@@ -132,4 +132,4 @@ std::string Record::ToJson(std::string_view cursor, std::string_view log_substit
   return out + "}";
 }
 
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

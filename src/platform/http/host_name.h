@@ -1,4 +1,4 @@
-// Judges the header Host. A foreign web site can make its own name lead to 127.0.0.1, but the browser still sends that
+// Checks the header Host. A foreign web site can make its own name lead to 127.0.0.1, but the browser still sends that
 // name.
 #pragma once
 

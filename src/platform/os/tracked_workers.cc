@@ -64,7 +64,7 @@ void TrackedWorkers::MarkJobs() { count_->Mark(); }
 bool TrackedWorkers::has_marked_jobs() const { return count_->HasMarked(); }
 
 base::Handle TrackedWorkers::Submit(base::WorkKind kind, base::Task job, base::Task done) {
-  if (kind == base::WorkKind::kJudge && is_urgent_ && is_urgent_()) kind = base::WorkKind::kCatchUp;
+  if (kind == base::WorkKind::kValidate && is_urgent_ && is_urgent_()) kind = base::WorkKind::kCatchUp;
   // The job goes before its token.
   return workers_.Submit(
       kind,

@@ -96,7 +96,7 @@ class WorkerPool::State {
     const std::lock_guard lock(mutex_);
     self_ = self;
     AddThread(workers_);
-    AddThread(judges_);
+    AddThread(validates_);
     AddThread(handshakers_);
     AddThread(resolvers_);
   }
@@ -164,13 +164,13 @@ class WorkerPool::State {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
     std::swap(waiting, queue_);
-    for (Crew* const crew : {&workers_, &judges_, &handshakers_, &resolvers_}) {
+    for (Crew* const crew : {&workers_, &validates_, &handshakers_, &resolvers_}) {
       ready.push_back(std::exchange(crew->ready, {}));
       Wake(std::exchange(crew->sleeping, {}));
     }
     for (auto& thread : std::exchange(resolvers_.threads, {})) thread.detach();
     auto threads = std::exchange(workers_.threads, {});
-    std::ranges::move(std::exchange(judges_.threads, {}), std::back_inserter(threads));
+    std::ranges::move(std::exchange(validates_.threads, {}), std::back_inserter(threads));
     std::ranges::move(std::exchange(handshakers_.threads, {}), std::back_inserter(threads));
     return threads;
   }
@@ -211,7 +211,7 @@ class WorkerPool::State {
   Crew& CrewFor(base::WorkKind kind) {
     if (kind == base::WorkKind::kResolve) return resolvers_;
     if (kind == base::WorkKind::kHandshake) return handshakers_;
-    return kind == base::WorkKind::kJudge ? judges_ : workers_;
+    return kind == base::WorkKind::kValidate ? validates_ : workers_;
   }
   void AddThread(Crew& crew) {
     try {
@@ -284,7 +284,7 @@ class WorkerPool::State {
   std::size_t cores_;
   WorkQueue queue_;
   Crew workers_{"worker"};
-  Crew judges_{"worker-validate",
+  Crew validates_{"worker-validate",
                10};  // a tenth of a processor is left to them where another thread uses it all the time
   // Handshakes have timeouts, so they keep a third of a processor that another thread uses all the time.
   Crew handshakers_{"worker-tls", 3};

@@ -140,7 +140,7 @@ void CallMeter::LookClosely() {
     auto& [channel, history] = *std::ranges::find_if(histories_, has_peer);
     node::Channel* const joined = machine.peer->Find(channel);
     if (joined == nullptr || machine.obstacles > machine.partial_cuts) continue;
-    history.probes[machine.name].push_back({Now(), machine.peer->is_ready(), joined->follower()->height()});
+    history.probes[machine.name].push_back({Now(), machine.peer->is_ready(), joined->committer()->height()});
   }
 }
 

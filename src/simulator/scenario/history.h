@@ -154,7 +154,7 @@ struct ClientHistory {
   std::size_t orderer_quorum = 1;  // So many orderers must accept a transaction.
   base::Duration within{};         // the time for a call that meets no fault
   base::Duration rejoin_time{};    // Peers have found each other and a leader this long after a fault.
-  std::vector<Fault> faults;       // Only a run that is not strict is judged by these.
+  std::vector<Fault> faults;       // Only a run that is not strict is checked against these.
   std::vector<Disturbance> disturbances;
   std::vector<base::Duration> lost_values;  // when transactions were submitted whose private data no peer has
   std::vector<std::uint64_t> upgrades;      // the blocks with further definitions of the chaincode

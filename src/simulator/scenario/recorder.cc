@@ -8,14 +8,14 @@
 
 namespace grapevine::scenario {
 
-Recorder::Recorder(const Stage& stage, view::Record& record) : Meter(stage), record_(record) {
+Recorder::Recorder(const Stage& stage, webui::Record& record) : Meter(stage), record_(record) {
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
     const Stage::Machine& machine = stage_.machines()[i];
-    view::Peer peer{.name = machine.name, .organization = machine.organization, .endpoint = machine.host->endpoint()};
+    webui::Peer peer{.name = machine.name, .organization = machine.organization, .endpoint = machine.host->endpoint()};
     if (machine.peer) {
       peer.id = machine.peer->pki_id().Short();
     } else {
-      peer.kind = view::PeerKind::kOrderer;
+      peer.kind = webui::PeerKind::kOrderer;
     }
     by_endpoint_[peer.endpoint] = i;
     record_.AddPeer(std::move(peer));
@@ -31,8 +31,8 @@ void Recorder::Begin() {
 
 void Recorder::SetState(MachineIndex index) {
   const Stage::Machine& machine = stage_.machines()[index];
-  view::PeerState state = view::PeerState::kStopped;
-  if (machine.running) state = machine.obstacles == 0 ? view::PeerState::kAlive : view::PeerState::kUnreachable;
+  webui::PeerState state = webui::PeerState::kStopped;
+  if (machine.running) state = machine.obstacles == 0 ? webui::PeerState::kAlive : webui::PeerState::kUnreachable;
   record_.SetState(Time(), index, state);
 }
 
@@ -77,29 +77,29 @@ std::optional<MachineIndex> Recorder::OrdererOf(const node::ChannelStatus& statu
 
 void Recorder::Committed(MachineIndex peer, const std::string& channel, std::uint64_t number) {
   if (!has_begun_) return;
-  view::Arrival arrival{.peer = peer, .channel = channel, .block = number};
+  webui::Arrival arrival{.peer = peer, .channel = channel, .block = number};
   if (const auto bringer = bringers_.find({peer, channel, number}); bringer != bringers_.end()) {
     arrival.from = bringer->second.from;
     arrival.way = bringer->second.way;
     bringers_.erase(bringer);
   } else if (const auto* member = stage_.machines()[peer].peer->Find(channel); member != nullptr) {
     const auto orderer = OrdererOf(member->status());
-    if (orderer) std::tie(arrival.from, arrival.way) = std::pair(*orderer, view::Way::kOrderer);
+    if (orderer) std::tie(arrival.from, arrival.way) = std::pair(*orderer, webui::Way::kOrderer);
   }
   record_.AddArrival(Time(), arrival);
 }
 
 void Recorder::Brought(MachineIndex from, MachineIndex to, const std::string& channel, std::uint64_t number,
-                       view::Way way) {
+                       webui::Way way) {
   if (to != kStranger && stage_.machines()[to].peer && stage_.machines()[to].peer->height(channel) <= number) {
-    bringers_.try_emplace({to, channel, number}, Bringer{.from = from == kStranger ? view::kNobody : from, .way = way});
+    bringers_.try_emplace({to, channel, number}, Bringer{.from = from == kStranger ? webui::kNobody : from, .way = way});
   }
 }
 
 void Recorder::Sent(MachineIndex from, MachineIndex to, const base::Bytes& message) {
   if (!has_begun_) return;
   const auto count = [&](const std::string& type) {
-    view::Traffic& total = traffic_[type];
+    webui::Traffic& total = traffic_[type];
     ++total.messages;
     total.bytes += message.size();
   };
@@ -109,32 +109,32 @@ void Recorder::Sent(MachineIndex from, MachineIndex to, const base::Bytes& messa
   if (!content) return count(from == kStranger || to == kStranger ? "applications" : "ordering service");
   count(wire::TypeName(content->content));
   if (const auto* pushed = content->As<wire::DataMessage>()) {
-    Brought(from, to, content->channel, pushed->payload.number, view::Way::kPush);
+    Brought(from, to, content->channel, pushed->payload.number, webui::Way::kPush);
   } else if (const auto* update = content->As<wire::PullUpdate>()) {
     for (const wire::Envelope& part : update->data) {
       const auto item = wire::DecodeMessage(part.payload());
       const auto* pulled = item ? item->As<wire::DataMessage>() : nullptr;
-      if (pulled != nullptr) Brought(from, to, content->channel, pulled->payload.number, view::Way::kPull);
+      if (pulled != nullptr) Brought(from, to, content->channel, pulled->payload.number, webui::Way::kPull);
     }
   } else if (const auto* answer = content->As<wire::StateResponse>()) {
     for (const wire::BlockPayload& payload : answer->payloads) {
-      Brought(from, to, content->channel, payload.number, view::Way::kStateTransfer);
+      Brought(from, to, content->channel, payload.number, webui::Way::kStateTransfer);
     }
   }
 }
 
 void Recorder::Said(MachineIndex machine, base::LogLevel level, const std::string& line) {
   if (!has_begun_ || level < base::LogLevel::kWarn) return;
-  const auto severity = level == base::LogLevel::kWarn ? view::Severity::kWarning : view::Severity::kError;
+  const auto severity = level == base::LogLevel::kWarn ? webui::Severity::kWarning : webui::Severity::kError;
   record_.AddEvent(Time(), {.text = line, .severity = severity, .peer = machine});
 }
 
 void Recorder::Elected(MachineIndex peer, const std::string& line) {
-  if (has_begun_) record_.AddEvent(Time(), {.text = line, .severity = view::Severity::kInfo, .peer = peer});
+  if (has_begun_) record_.AddEvent(Time(), {.text = line, .severity = webui::Severity::kInfo, .peer = peer});
 }
 
-void Recorder::AddCall(const std::string& peer, const std::string& text, view::Severity severity) {
-  view::Event event{.text = "call: " + text, .severity = severity};  // The page lists events with this prefix.
+void Recorder::AddCall(const std::string& peer, const std::string& text, webui::Severity severity) {
+  webui::Event event{.text = "call: " + text, .severity = severity};  // The page lists events with this prefix.
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
     if (stage_.machines()[i].name == peer) event.peer = i;
   }
@@ -151,19 +151,19 @@ void Recorder::Happened(const Event& event) {
   // "{at: 10s, crash: peer0.org1}": the time stands beside it.
   const std::string yaml = ToYaml(described);
   const std::size_t begin = yaml.find(", ") + 2;
-  view::Event fault{.text = yaml.substr(begin, yaml.size() - begin - 1),
+  webui::Event fault{.text = yaml.substr(begin, yaml.size() - begin - 1),
                     .is_fault = true,
                     .lasts = event.lasts.value_or(base::Duration::zero())};
   const auto machine = std::ranges::find(stage_.machines(), event.who.empty() ? std::string() : event.who.front(),
                                          &Stage::Machine::name);
   if (event.who.size() == 1 && machine != stage_.machines().end()) {
-    fault.peer = static_cast<view::PeerIndex>(machine - stage_.machines().begin());
+    fault.peer = static_cast<webui::PeerIndex>(machine - stage_.machines().begin());
   }
   record_.AddEvent(Time(), std::move(fault));
 }
 
 void Recorder::AddTo(Figures& figures) const {
-  std::vector<view::Expectation> expectations;
+  std::vector<webui::Expectation> expectations;
   for (const Expectation& expectation : stage_.scenario().expectations) {
     const FigureKind& kind = *FindFigure(expectation.figure);
     const auto figure = figures.find(expectation.figure);

@@ -77,7 +77,7 @@ class OneRun {
     }
     if (!outcome_.interrupted) {
       for (const BrokenGuarantee& broken : calls_.Check()) {
-        List(outcome_.broken_guarantees, {broken.time, broken.peer, broken.text}, view::Severity::kError);
+        List(outcome_.broken_guarantees, {broken.time, broken.peer, broken.text}, webui::Severity::kError);
       }
       SortByTime(outcome_.broken_guarantees, &Remark::time);
     }
@@ -92,12 +92,12 @@ class OneRun {
     if (!outcome_.interrupted) neighbours_.RemoveGrapevine(outcome_.figures);
     if (recorder_) recorder_->AddTo(outcome_.figures);  // It shows the later figures too.
     outcome_.simulated = stage_.Now() - started;
-    if (!outcome_.interrupted) Judge();
+    if (!outcome_.interrupted) CheckExpectations();
     return std::move(outcome_);
   }
 
  private:
-  void List(std::vector<Remark>& calls, Remark call, view::Severity severity) {
+  void List(std::vector<Remark>& calls, Remark call, webui::Severity severity) {
     if (recorder_) recorder_->AddCall(call.machine, call.text, severity);
     if (calls.size() < kMaxListedCalls) calls.push_back(std::move(call));
   }
@@ -139,17 +139,17 @@ class OneRun {
 
   bool IsOver() {
     if (!director_.is_over()) return false;
-    if (!complete_since_ && blocks_.AllHaveAll() && states_.AllIsJudged()) complete_since_ = stage_.Now();
+    if (!complete_since_ && blocks_.AllHaveAll() && states_.AllIsValidated()) complete_since_ = stage_.Now();
     if (!well_since_ && AllIsWell()) well_since_ = stage_.Now();
     if (stage_.Now() - begun_ < scenario_.at_least || !calls_.is_over()) return false;
     return (well_since_ && cuts_.AllHaveAll()) || stage_.Now() - last_change_ >= scenario_.patience;
   }
 
   bool AllIsWell() const {
-    return blocks_.AllHaveAll() && leaders_.OneEach() && states_.AllIsJudged() && life_.AllKnowAll();
+    return blocks_.AllHaveAll() && leaders_.OneEach() && states_.AllIsValidated() && life_.AllKnowAll();
   }
 
-  void Judge() {
+  void CheckExpectations() {
     outcome_.violations = FindViolations(scenario_.expectations, outcome_.figures);
     for (const Stage::Machine& machine : stage_.machines()) {
       if (machine.peer && machine.running && machine.obstacles > machine.partial_cuts) {
@@ -197,7 +197,7 @@ class OneRun {
   TrafficMeter traffic_{stage_};
   NeighbourMeter neighbours_{stage_};
   CallMeter calls_{stage_, [this](const ClientCall& call) {
-                     List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, view::Severity::kWarning);
+                     List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, webui::Severity::kWarning);
                    }};
   std::unique_ptr<Recorder> recorder_;  // null: nobody wants a record
   std::vector<Meter*> meters_ = {

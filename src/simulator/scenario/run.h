@@ -35,7 +35,7 @@ struct Outcome {
   std::vector<Event> events;          // in order of time, with the machines that were chosen
   std::vector<Remark> remarks;        // after a violation: the last log lines of those involved
   base::Duration simulated{};
-  bool interrupted = false;  // figures are as of then, and nothing is judged
+  bool interrupted = false;  // figures are as of then, and no expectation is checked
   // These hold the first kMaxListedCalls of their kind; the figures count all.
   std::vector<Remark> failed_calls;
   std::vector<Remark> broken_guarantees;
@@ -47,7 +47,7 @@ struct Outcome {
 
 struct RunOptions {
   std::function<bool()> stop{};    // asked every virtual tenth of a second; true interrupts the run
-  view::Record* record = nullptr;  // an empty record that the run fills, for the page
+  webui::Record* record = nullptr;  // an empty record that the run fills, for the page
 };
 
 // Returns the scenario with the expectations that `strict` implies.

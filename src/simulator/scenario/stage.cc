@@ -278,7 +278,7 @@ void Stage::JoinChannel(Machine& machine, const ChainState& state) {
                                           .genesis = state.chain->block(0),
                                           .configuration = state.configuration,
                                           .apply = apply,
-                                          .judges = state.transactions != nullptr});
+                                          .validates = state.transactions != nullptr});
   if (!joined) machine.log->Write(base::LogLevel::kError, "", "does not join: " + joined.error().message);
 }
 

@@ -19,7 +19,7 @@ void StateMeter::ForEach(Visit visit) const {
 }
 
 StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node::Channel& peer, bool is_member) {
-  Standing standing{.unjudged = state.chain->height() - peer.follower()->height()};
+  Standing standing{.unvalidated = state.chain->height() - peer.committer()->height()};
   if (!is_member || !state.application) return standing;
   std::uint64_t held = 0;
   for (const auto& [collection, use] : peer.private_data()->collections())
@@ -28,13 +28,13 @@ StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node
   return standing;
 }
 
-bool StateMeter::AllIsJudged() const {
+bool StateMeter::AllIsValidated() const {
   bool all = true;
   ForEach([&](const std::string&, const Stage::ChainState& state, MachineIndex index, node::Channel& peer) {
     if (!all || !stage_.IsReachable(index)) return;
     const Standing standing =
         StandingOf(state, peer, Has(state.private_members, stage_.machines()[index].organization));
-    all = standing.unjudged == 0 && standing.missing == 0;
+    all = standing.unvalidated == 0 && standing.missing == 0;
   });
   return all;
 }
@@ -48,7 +48,7 @@ void StateMeter::LookClosely() {
       strangers_.insert(index);
     }
     if (stage_.machines()[index].is_damaged) return;
-    const follower::JudgedBlocks blocks = peer.follower()->blocks();
+    const committer::ValidatedBlocks blocks = peer.committer()->blocks();
     if (blocks.height() == 0 || blocks.state() == nullptr) return;
     const auto verdict = blocks.state()->VerdictOf(blocks.height() - 1);
     if (!verdict || !*verdict) return;
@@ -58,25 +58,25 @@ void StateMeter::LookClosely() {
 }
 
 void StateMeter::AddTo(Figures& figures) const {
-  bool is_judged = false;
-  Figure unjudged;
+  bool is_validated = false;
+  Figure unvalidated;
   Figure missing;
   ForEach([&](const std::string&, const Stage::ChainState& state, MachineIndex index, node::Channel& peer) {
-    is_judged = true;
+    is_validated = true;
     const Stage::Machine& machine = stage_.machines()[index];
     if (!stage_.IsReachable(index)) return;
     const Standing standing = StandingOf(state, peer, Has(state.private_members, machine.organization));
-    unjudged.value += static_cast<std::int64_t>(standing.unjudged);
+    unvalidated.value += static_cast<std::int64_t>(standing.unvalidated);
     missing.value += static_cast<std::int64_t>(standing.missing);
-    if (standing.unjudged > 0) unjudged.where = machine.name;
+    if (standing.unvalidated > 0) unvalidated.where = machine.name;
     if (standing.missing > 0) missing.where = machine.name;
   });
-  if (!is_judged) return;
+  if (!is_validated) return;
   const auto count = [&](const std::set<MachineIndex>& peers) {
     return Figure{.value = static_cast<std::int64_t>(peers.size()),
                   .where = peers.empty() ? "" : stage_.machines()[*peers.begin()].name};
   };
-  figures["unjudged"] = unjudged;
+  figures["unjudged"] = unvalidated;
   figures["otherStates"] = count(other_states_);
   if (!stage_.scenario().has_applications()) figures["missingPrivate"] = missing;
   figures["leakedPrivate"] = count(strangers_);

@@ -1,4 +1,4 @@
-// Whether peers that judge transactions come to the same state, and whether private data is where it belongs and
+// Whether peers that validate transactions come to the same state, and whether private data is where it belongs and
 // nowhere else.
 #pragma once
 
@@ -16,19 +16,19 @@ class StateMeter final : public Meter {
  public:
   using Meter::Meter;
 
-  // Every peer that runs and reaches the others has judged every block, and has the private data that it should have.
-  bool AllIsJudged() const;
+  // Every peer that runs and reaches the others has validated every block, and has the private data that it should have.
+  bool AllIsValidated() const;
 
   void LookClosely() override;
   void AddTo(Figures& figures) const override;
 
  private:
   struct Standing {
-    std::uint64_t unjudged = 0;  // blocks
+    std::uint64_t unvalidated = 0;  // blocks
     std::uint64_t missing = 0;   // private sets
   };
   static Standing StandingOf(const Stage::ChainState& state, node::Channel& peer, bool is_member);
-  // Visits each peer in each channel whose transactions are judged.
+  // Visits each peer in each channel whose transactions are validated.
   template <typename Visit>
   void ForEach(Visit visit) const;
 

@@ -1,4 +1,4 @@
-// Transactions that peers can judge: real ones, signed and endorsed, which write public keys and private data.
+// Transactions that peers can validate: real ones, signed and endorsed, which write public keys and private data.
 #pragma once
 
 #include <cstddef>

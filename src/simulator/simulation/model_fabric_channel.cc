@@ -16,10 +16,10 @@ void ConfigureAsFabric(node::NodeConfig& config, bool is_strict) {
   config.gossip.channel.repair_attempts = 0;
   config.gossip.channel.max_uncommitted_blocks = 0;
   node::ChannelSettings& channel = config.channel;
-  channel.committer.window = std::max(channel.state.buffer_blocks, channel.state.batch_blocks + 1);
+  channel.appender.window = std::max(channel.state.buffer_blocks, channel.state.batch_blocks + 1);
   channel.election.use_leader_election = channel.state.enabled = channel.state.rescue = false;
   if (!is_strict) return;
-  channel.committer.max_commits = 1;
+  channel.appender.max_commits = 1;
   channel.election.org_leader = false;
 }
 
@@ -32,7 +32,7 @@ ModelFabricChannel::ModelFabricChannel(base::Environment environment, node::Inca
       election_config_(config.election),
       state_config_(config.state),
       delivery_setup_(std::move(delivery)) {
-  gossip::Dispatcher& dispatcher = node_.gossip().dispatcher();
+  spreading::Dispatcher& dispatcher = node_.gossip().dispatcher();
   if (election_config_.use_leader_election) {
     election_delay_ = environment_.executor.After(election_delay, [this] { JoinElection(); });
     declarations_ =

@@ -54,7 +54,7 @@ struct NodePeerOptions {
   HostOptions host{};
   bool is_relay = false;  // gives blocks to other peers in the place of an orderer, where the configuration is there
   // What the blocks of a ledger mean; empty: nobody here knows.
-  std::function<std::unique_ptr<follower::JudgedState>(const ledger::Ledger& ledger)> judge{};
+  std::function<std::unique_ptr<committer::StateView>(const ledger::Ledger& ledger)> view_state{};
   // If this is set, the peer serves applications, and is ready and listed only when it can.
   std::optional<ApplicationOptions> applications{};
   bool is_fabric = false;         // The peer pushes, pulls, elects and transfers state as Fabric's does.
@@ -73,7 +73,7 @@ class NodePeer {
     node::AppliedConfiguration configuration;
     // What a configuration block means; empty: the configuration stays, with the next sequence.
     std::function<base::Result<node::AppliedConfiguration>(const base::Bytes& block)> apply{};
-    bool judges = false;  // its blocks have real transactions, and the node judges them
+    bool validates = false;  // its blocks have real transactions, and the node validates them
   };
   // A block is durable at this peer. May stop, crash or restart it.
   using OnCommitted = std::function<void(NodePeer& peer, const std::string& channel, std::uint64_t number)>;

@@ -10,7 +10,7 @@
 
 namespace grapevine::simulation {
 
-class SimulatedStateFolder final : public follower::StateFolder {
+class SimulatedStateFolder final : public committer::StateFolder {
  public:
   // `disk` must outlive it.
   SimulatedStateFolder(SimulatedDisk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}

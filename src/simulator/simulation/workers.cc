@@ -15,7 +15,7 @@ base::Duration WorkCosts::Of(base::WorkKind kind) const {
     case base::WorkKind::kHandshake:  // Simulated connections submit none.
       return identity;
     case base::WorkKind::kBlock:
-    case base::WorkKind::kJudge:
+    case base::WorkKind::kValidate:
     case base::WorkKind::kCatchUp:
       return block;
     case base::WorkKind::kDisk:
@@ -32,7 +32,7 @@ SimulatedWorkers::SimulatedWorkers(SimulatedExecutor& executor, std::size_t core
     : executor_(executor), costs_(costs), queue_(std::max<std::size_t>(cores, 1)) {}
 
 base::Handle SimulatedWorkers::Submit(base::WorkKind kind, base::Task job, base::Task done) {
-  const bool validates = kind == base::WorkKind::kJudge || kind == base::WorkKind::kCatchUp;
+  const bool validates = kind == base::WorkKind::kValidate || kind == base::WorkKind::kCatchUp;
   if (!validates || costs_.validation_delay == base::Duration::zero())
     return Enqueue(kind, std::move(job), std::move(done));
   const auto step = std::make_shared<base::Handle>();  // It holds the timer, and then the job.

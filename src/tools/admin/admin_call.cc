@@ -6,7 +6,7 @@
 #include "client/printable.h"
 #include "admin/admin_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using nlohmann::json;
@@ -43,4 +43,4 @@ void Refuse(base::UnaryCall& call, const base::Error& error) {
   call.Respond({.status = {.code = ToStatusCode(error.code), .message = error.message, .details = {}}, .response = {}});
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "base/transport.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // An entry of the request; null if it is not there.
 nlohmann::json EntryOf(const base::UnaryCall& call, const char* name);
@@ -19,4 +19,4 @@ std::string TextOf(const base::UnaryCall& call, const char* name);
 void Answer(base::UnaryCall& call, const nlohmann::json& response);
 void Refuse(base::UnaryCall& call, const base::Error& error);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

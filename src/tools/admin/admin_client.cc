@@ -9,7 +9,7 @@
 #include "admin/admin_protocol.h"
 #include "admin/moved_socket.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -98,4 +98,4 @@ void AdminClient::EndWith(int stop, int output) {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

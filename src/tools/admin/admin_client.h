@@ -11,7 +11,7 @@
 #include "os/worker_pool.h"
 #include "rpc/client.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Blocks its thread, which must not be an executor's.
 class AdminClient {
@@ -45,4 +45,4 @@ class AdminClient {
   bool is_ended_ = false;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "base/status.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // {} -> {"version", "pid", "id", "mspId", "pkiId", "endpoint", "externalEndpoint", "tls", "certificateExpires",
 //        "dataFolder", "alive", "dead", "channels": [as GetInfo, {"channel", "stopped": why}, or
@@ -39,8 +39,8 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 //                 "validation": {"state": building, current, failing, stopped or notJudged, "height", "secondsLeft",
 //                                "reason", "disputed": true while peers with another world state outvote it,
 //                                "transactions": {"firstBlock", "valid", "invalid", "codes": {name: number}}:
-//                                those that were judged since the start, all of them from "firstBlock" on};
-//                 absent if the node does not judge transactions,
+//                                those that were validated since the start, all of them from "firstBlock" on};
+//                 absent if the node does not validate transactions,
 //                 "agreement": {"block", "peer"}: the last peer that had the same world state; absent if none has yet}
 inline constexpr const char* kAdminGetInfo = "/grapevine.Admin/GetInfo";
 // serialised common.Block -> {"channel", "height", "notice": optional, what the user should know}
@@ -126,4 +126,4 @@ inline constexpr std::array<AdminError, 6> kAdminErrors = {{
 // The largest answer, in bytes: more than the largest transaction takes as JSON.
 inline constexpr std::size_t kMaxAdminAnswer = 1UL << 30;
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -19,7 +19,7 @@
 #include "runtime/operations_peer.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::json;
 
@@ -46,23 +46,23 @@ void AddSiblingWarnings(runtime::RealPeer& peer, const std::string& name, bool l
 
 std::string HexOrEmpty(const wire::PkiId& id) { return id == wire::PkiId() ? std::string() : id.ToHex(); }
 
-const char* ToText(follower::FollowerState state) {
+const char* ToText(committer::CommitterState state) {
   switch (state) {
-    case follower::FollowerState::kBuilding:
+    case committer::CommitterState::kBuilding:
       return "building";
-    case follower::FollowerState::kCurrent:
+    case committer::CommitterState::kCurrent:
       return "current";
-    case follower::FollowerState::kFailing:
+    case committer::CommitterState::kFailing:
       return "failing";
-    case follower::FollowerState::kStopped:
+    case committer::CommitterState::kStopped:
       return "stopped";
-    case follower::FollowerState::kNotJudged:
+    case committer::CommitterState::kNotValidated:
       return "notJudged";
   }
   return "";
 }
 
-json DescribeCodes(const follower::CodeCounts& counts) {
+json DescribeCodes(const committer::CodeCounts& counts) {
   std::uint64_t valid = 0;
   std::uint64_t invalid = 0;
   for (const auto& [code, count] : counts.transactions) {
@@ -71,7 +71,7 @@ json DescribeCodes(const follower::CodeCounts& counts) {
   return {{"firstBlock", counts.first_block}, {"valid", valid}, {"invalid", invalid}, {"codes", counts.transactions}};
 }
 
-json DescribeValidation(const follower::FollowerStatus& status) {
+json DescribeValidation(const committer::CommitterStatus& status) {
   json validation = {
       {"state", ToText(status.state)}, {"height", status.height}, {"transactions", DescribeCodes(status.codes)}};
   if (status.time_left) {
@@ -196,7 +196,7 @@ json DescribeChannel(runtime::RealPeer& peer, const std::string& name) {
                          {"missing", status.missing_private_data}};
   if (!status.private_data_trouble.empty()) info["privateData"]["trouble"] = status.private_data_trouble;
   if (!status.awaited_private_data.empty()) info["privateData"]["awaited"] = status.awaited_private_data;
-  if (status.judgement) info["validation"] = DescribeValidation(*status.judgement);
+  if (status.validation) info["validation"] = DescribeValidation(*status.validation);
   if (status.agreement) info["agreement"] = {{"block", status.agreement->block}, {"peer", status.agreement->peer}};
   if (status.trouble) info["trouble"] = status.trouble->message;
   if (!status.obstacle.empty()) info["obstacle"] = status.obstacle;
@@ -307,4 +307,4 @@ json DescribePeers(runtime::RealPeer& peer, const std::string& channel) {
   return {{"peers", std::move(peers)}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

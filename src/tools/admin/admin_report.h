@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "runtime/real_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Says how a paused channel is resumed.
 std::string DescribeResuming(const std::string& channel);
@@ -24,4 +24,4 @@ nlohmann::json DescribePeers(runtime::RealPeer& peer, const std::string& channel
 // or its ledger not open yet.
 base::Error NotInChannel(const runtime::RealPeer& peer, const std::string& channel);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

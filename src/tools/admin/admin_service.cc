@@ -30,7 +30,7 @@
 #include "services/queries/direct_query.h"
 #include "datafolder/snapshot_maker.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -74,18 +74,18 @@ std::string DescribeAbsence(const runtime::RealPeer& peer, const std::string& ch
 }
 
 // Describes a snapshot in the format of kAdminSnapshot.
-json DescribeSnapshot(const runtime::MadeSnapshot& made) {
+json DescribeSnapshot(const datafolder::MadeSnapshot& made) {
   return {{"channel", made.info.channel},
           {"folder", made.folder},
           {"lastBlock", made.info.last_block},
-          {"snapshotHash", follower::SnapshotHash(made.info)},
+          {"snapshotHash", committer::SnapshotHash(made.info)},
           {"commitHash", base::ToHex(made.info.commit_hash)}};
 }
 
 Result<node::Channel*> FindPrivateChannel(runtime::RealPeer& peer, const std::string& channel) {
   if (peer.FindLedger(channel) == nullptr) return std::unexpected(NotInChannel(peer, channel));
   node::Channel* joined = peer.FindChannel(channel);
-  if (joined != nullptr && joined->keeps_private_data() && joined->follower() != nullptr) return joined;
+  if (joined != nullptr && joined->keeps_private_data() && joined->committer() != nullptr) return joined;
   return base::Fail(ErrorCode::kUnavailable, "this peer keeps no committed private data of the channel");
 }
 
@@ -187,8 +187,8 @@ void AdminService::GetInfo(const CallPtr& call) {
   if (ledger->height() == ledger->first_block()) {
     json info = DescribeChannel(peer_, channel);
     node::Channel* joined = peer_.FindChannel(channel);
-    if (joined != nullptr && joined->follower() != nullptr) {
-      const follower::JudgedBlocks blocks = joined->follower()->blocks();
+    if (joined != nullptr && joined->committer() != nullptr) {
+      const committer::ValidatedBlocks blocks = joined->committer()->blocks();
       if (blocks.beginning() != nullptr)
         info["previousBlockHash"] = base::EncodePaddedBase64(blocks.beginning()->previous_block_hash);
     }
@@ -258,20 +258,20 @@ void AdminService::Peers(const CallPtr& call) {
 void AdminService::AnswerFromState(const CallPtr& call, const std::string& channel, Describe describe) {
   if (peer_.FindLedger(channel) == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
   node::Channel* joined = peer_.FindChannel(channel);
-  if (joined == nullptr || joined->follower() == nullptr) {
+  if (joined == nullptr || joined->committer() == nullptr) {
     return Refuse(*call, {ErrorCode::kUnavailable,
                           "this peer does not validate transactions: grapevine.validation.enabled is false"});
   }
-  const follower::Follower& follower = *joined->follower();
-  if (follower.height() == 0) {
+  const committer::Committer& committer = *joined->committer();
+  if (committer.height() == 0) {
     return Refuse(*call, {ErrorCode::kUnavailable, fmt::format("no transaction of channel '{}' is validated yet: {}",
-                                                               channel, follower.status().reason)});
+                                                               channel, committer.status().reason)});
   }
   if (reads_.size() >= kMaxReads) {
     return Refuse(*call, {ErrorCode::kExhausted, "too many requests at a time: try again"});
   }
   const std::uint64_t id = next_read_++;
-  reads_[id] = follower.Read(std::move(describe), [this, id, call](const Result<json>& description) {
+  reads_[id] = committer.Read(std::move(describe), [this, id, call](const Result<json>& description) {
     if (description) {
       Answer(*call, *description);
     } else {
@@ -289,7 +289,7 @@ void AdminService::Transaction(const CallPtr& call) {
   if (joined != nullptr && joined->private_data() != nullptr)
     sources.private_sets = StoredPrivateSets(joined->private_data()->reader());
   AnswerFromState(call, channel,
-                  [channel, is_whole, sources, id = TextOf(*call, "id")](const follower::JudgedBlocks& blocks) {
+                  [channel, is_whole, sources, id = TextOf(*call, "id")](const committer::ValidatedBlocks& blocks) {
                     return DescribeTransaction(blocks, channel, id, is_whole, sources);
                   });
 }
@@ -300,7 +300,7 @@ void AdminService::State(const CallPtr& call) {
                          .key = TextOf(*call, "key"),
                          .with_history = EntryOf(*call, "history") == json(true)};
   const std::string channel = question.channel;
-  AnswerFromState(call, channel, [question = std::move(question)](const follower::JudgedBlocks& blocks) {
+  AnswerFromState(call, channel, [question = std::move(question)](const committer::ValidatedBlocks& blocks) {
     return DescribeKey(blocks, question);
   });
 }
@@ -311,7 +311,7 @@ void AdminService::Keys(const CallPtr& call) {
                               .prefix = TextOf(*call, "prefix"),
                               .start = TextOf(*call, "start")};
   AnswerFromState(call, question.channel,
-                  [question](const follower::JudgedBlocks& blocks) { return DescribeKeys(blocks, question); });
+                  [question](const committer::ValidatedBlocks& blocks) { return DescribeKeys(blocks, question); });
 }
 
 void AdminService::Query(const CallPtr& call) {
@@ -323,7 +323,7 @@ void AdminService::Query(const CallPtr& call) {
   }
   if (const auto* chaincodes = peer_.FindChaincodes(channel)) query.indexes = chaincodes->FindIndexes(query.chaincode);
   AnswerFromState(call, channel,
-                  [query](const follower::JudgedBlocks& blocks) { return services::RunDirectQuery(blocks, query); });
+                  [query](const committer::ValidatedBlocks& blocks) { return services::RunDirectQuery(blocks, query); });
 }
 
 void AdminService::PrivateData(const CallPtr& call) {
@@ -338,7 +338,7 @@ void AdminService::PrivateData(const CallPtr& call) {
     facts.is_unerased_at_fabric = peer_.fabric_erasure()->IsPending(channel, *joined);
   }
   AnswerFromState(call, channel,
-                  [facts = std::move(facts)](const follower::JudgedBlocks&) { return DescribePrivateData(facts); });
+                  [facts = std::move(facts)](const committer::ValidatedBlocks&) { return DescribePrivateData(facts); });
 }
 
 void AdminService::PrivateLoss(const CallPtr& call) {
@@ -347,8 +347,8 @@ void AdminService::PrivateLoss(const CallPtr& call) {
   if (!joined) return Refuse(*call, joined.error());
   AnswerFromState(call, channel,
                   [facts = FindPrivateDataFacts(**joined, peer_.node()->gossip(), channel),
-                   name = privatedata::CollectionName(TextOf(*call, "chaincode"), TextOf(*call, "collection"))](
-                      const follower::JudgedBlocks&) { return DescribePrivateLoss(facts, name); });
+                   name = privatestore::CollectionName(TextOf(*call, "chaincode"), TextOf(*call, "collection"))](
+                      const committer::ValidatedBlocks&) { return DescribePrivateLoss(facts, name); });
 }
 
 void AdminService::AcceptLoss(const CallPtr& call) {
@@ -356,7 +356,7 @@ void AdminService::AcceptLoss(const CallPtr& call) {
   const auto joined = FindPrivateChannel(peer_, channel);
   if (!joined) return Refuse(*call, joined.error());
   const auto block = base::ParseNumber<std::uint64_t>(TextOf(*call, "through"));
-  const std::uint64_t height = (*joined)->follower()->shown().height;
+  const std::uint64_t height = (*joined)->committer()->shown().height;
   if (!block || *block >= height) {
     return Refuse(*call,
                   {ErrorCode::kInvalid, fmt::format("only losses below the shown height {} can be accepted", height)});
@@ -367,15 +367,15 @@ void AdminService::AcceptLoss(const CallPtr& call) {
 }
 
 void AdminService::Snapshot(const CallPtr& call) {
-  runtime::SnapshotOrder order{.channel = TextOf(*call, "channel"),
+  datafolder::SnapshotOrder order{.channel = TextOf(*call, "channel"),
                                .database = node::StateDatabaseOf(peer_.configuration()),
                                .folder = TextOf(*call, "folder"),
                                .root = config::SnapshotsFolder(peer_.configuration())};
   const std::string channel = order.channel;
   AnswerFromState(
       call, channel,
-      [order = std::move(order), stop = stop_.get_token()](const follower::JudgedBlocks& blocks) -> Result<json> {
-        GRAPEVINE_ASSIGN(const auto& made, runtime::MakeSnapshot(blocks, order, stop));
+      [order = std::move(order), stop = stop_.get_token()](const committer::ValidatedBlocks& blocks) -> Result<json> {
+        GRAPEVINE_ASSIGN(const auto& made, datafolder::MakeSnapshot(blocks, order, stop));
         return DescribeSnapshot(made);
       });
 }
@@ -386,4 +386,4 @@ void AdminService::Relay(const CallPtr& call) {
   Answer(*call, DescribeRelay(peer_, channel, TextOf(*call, "caCertsFile")));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -19,7 +19,7 @@ namespace grapevine::rpc {
 class GrpcServer;
 }
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class StalledSiblings;
 
@@ -67,8 +67,8 @@ class AdminService {
   // Reads a block of a channel that the peer is in, for `use`; at most kMaxReads at a time.
   void Read(const CallPtr& call, const std::string& channel, std::uint64_t number,
             std::move_only_function<void(const base::Bytes& block)> use);
-  // Answers with what `describe` finds, as a job, in what is judged of the channel; likewise.
-  using Describe = std::move_only_function<base::Result<nlohmann::json>(const follower::JudgedBlocks& blocks)>;
+  // Answers with what `describe` finds, as a job, in what is validated of the channel; likewise.
+  using Describe = std::move_only_function<base::Result<nlohmann::json>(const committer::ValidatedBlocks& blocks)>;
   void AnswerFromState(const CallPtr& call, const std::string& channel, Describe describe);
 
   runtime::RealPeer& peer_;
@@ -84,4 +84,4 @@ class AdminService {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 
 #include "admin/moved_socket.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -85,4 +85,4 @@ Result<void> HostedPeer::RenewOperations(const runtime::TlsMaterial& tls) {
   return ListenForOperations();
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

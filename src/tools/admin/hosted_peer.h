@@ -10,7 +10,7 @@
 #include "runtime/operations_peer.h"
 #include "runtime/real_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Call Open, then Listen, then peer().Start(). It owns the peer and both services, so destroying it closes their ports
 // and stops the peer. Use it only on the executor of the host's loop. Errors name the key, file or address.
@@ -58,4 +58,4 @@ class HostedPeer {
   std::unique_ptr<runtime::OperationsServer> operations_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 
 #include "crypto/hash.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 constexpr const char* kMovedEnding = ".moved";
@@ -80,4 +80,4 @@ std::string ResolveAdminSocket(const std::string& configured) {
   return moved.empty() ? configured : moved.string();
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "base/handle.h"
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct MovedSocket {
   std::string path;
@@ -24,4 +24,4 @@ base::Result<MovedSocket> MoveAdminSocket(const std::string& configured);
 // Returns where the socket has moved, or else `configured`.
 std::string ResolveAdminSocket(const std::string& configured);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "privatestore/sets/collection_policy.h"
 #include "privatestore/store/query_guard.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::json;
 
@@ -28,10 +28,10 @@ std::unexpected<base::Error> PrivateStoreIsOpening() {
   return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened: ask again soon");
 }
 
-base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& store, const follower::JudgedState& state,
-                                        const privatedata::CollectionName& name, bool checks_unseen,
-                                        const privatedata::MissingPlaces* listed) {
-  GRAPEVINE_ASSIGN(const auto& loss, privatedata::CountLoss(store, state, name, checks_unseen, listed));
+base::Result<json> DescribeCompleteness(const privatestore::CommittedReader& store, const committer::StateView& state,
+                                        const privatestore::CollectionName& name, bool checks_unseen,
+                                        const privatestore::MissingPlaces* listed) {
+  GRAPEVINE_ASSIGN(const auto& loss, privatestore::CountLoss(store, state, name, checks_unseen, listed));
   const bool is_incomplete = loss.keys > 0 && !loss.is_accepted;
   const char* const known = loss.keys > 0 ? "accepted" : loss.is_member ? "complete" : "notMember";
   json description = {{"state", is_incomplete     ? "incomplete"
@@ -40,15 +40,15 @@ base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& stor
                       {"lackingKeys", loss.keys},
                       {"refusesQueries", is_incomplete}};
   if (loss.keys > 0) description.update({{"firstBlock", loss.first_block}, {"lastBlock", loss.last_block}});
-  GRAPEVINE_ASSIGN(const auto& sets, privatedata::CountUnacceptedSets(store, name, state.height(), listed));
+  GRAPEVINE_ASSIGN(const auto& sets, privatestore::CountUnacceptedSets(store, name, state.height(), listed));
   if (sets.count > 0) description.update({{"unacceptedSets", sets.count}, {"lastSetBlock", sets.last_block}});
   if (loss.accepted_end > 0) description["acceptedThrough"] = loss.accepted_end - 1;
   return description;
 }
 
 // The rest of the status helps most when something is wrong, so a collection that cannot be checked fails nothing.
-void AddCompleteness(const PrivateDataFacts& facts, const privatedata::MissingPlaces& listed, json& description) {
-  const privatedata::QueryGuard* const guard = facts.store->guard();
+void AddCompleteness(const PrivateDataFacts& facts, const privatestore::MissingPlaces& listed, json& description) {
+  const privatestore::QueryGuard* const guard = facts.store->guard();
   if (guard == nullptr || !facts.shown) return;
   description["incompleteQueries"] = guard->accepts_every_loss ? "answer" : "refuse";
   const auto state = facts.shown->AtOneMoment();
@@ -75,9 +75,9 @@ PrivateDataFacts FindPrivateDataFacts(node::Channel& peer, const channel::Gossip
                          .loss = data.health().loss(),
                          .store = data.reader(),
                          .unerased = data.unerased()};
-  if (follower::Follower* const validator = peer.follower()) {
+  if (committer::Committer* const validator = peer.committer()) {
     facts.store = data.reader().PinnedAt(validator->shown().height);
-    facts.shown = std::make_shared<const follower::JudgedBlocks>(validator->shown_blocks());
+    facts.shown = std::make_shared<const committer::ValidatedBlocks>(validator->shown_blocks());
   }
   if (data.asked() == nullptr) return facts;
   std::map<wire::PkiId, std::string> names;
@@ -96,13 +96,13 @@ PrivateDataFacts FindPrivateDataFacts(node::Channel& peer, const channel::Gossip
 base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   if (!facts.store->IsOpen()) return PrivateStoreIsOpening();
   GRAPEVINE_ASSIGN(const auto& progress, facts.store->ReadProgress());
-  std::map<privatedata::CollectionName, MissingSets> missing;
-  privatedata::MissingPlaces listed{.progress = progress, .places = {}};
-  for (std::optional<privatedata::SetPlace> last;;) {
+  std::map<privatestore::CollectionName, MissingSets> missing;
+  privatestore::MissingPlaces listed{.progress = progress, .places = {}};
+  for (std::optional<privatestore::SetPlace> last;;) {
     GRAPEVINE_ASSIGN(const auto& records, facts.store->ListMissing(last, kMissingSetsOfPage));
     for (const auto& [place, record] : records) {
       MissingSets& sets = missing[{place.chaincode, place.collection}];
-      listed.places[privatedata::CollectionOf(place)].push_back(place);
+      listed.places[privatestore::CollectionOf(place)].push_back(place);
       sets.since = std::min(sets.since, record.since);
       if (sets.shown.size() >= kMaxShown) continue;
       sets.shown.push_back({{"block", place.block},
@@ -145,10 +145,10 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   return description;
 }
 
-base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const privatedata::CollectionName& collection) {
+base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const privatestore::CollectionName& collection) {
   if (!facts.store->IsOpen()) return PrivateStoreIsOpening();
   const auto state = facts.shown->AtOneMoment();
-  GRAPEVINE_ASSIGN(const auto& terms, state ? privatedata::FindCollection(*state, collection, state->height())
+  GRAPEVINE_ASSIGN(const auto& terms, state ? privatestore::FindCollection(*state, collection, state->height())
                                             : std::unexpected(state.error()));
   if (!terms) {
     return base::Fail(base::ErrorCode::kNotFound, "chaincode '{}' has no collection '{}' in channel {}",
@@ -157,4 +157,4 @@ base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const priv
   return DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true, nullptr);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

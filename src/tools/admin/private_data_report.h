@@ -12,19 +12,19 @@
 #include "base/result.h"
 #include "node/channel.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A snapshot of a channel's private data status, which a worker job can own.
 struct PrivateDataFacts {
   std::string channel;
   std::uint64_t height = 0;
-  privatedata::StoreUse pushed;
-  privatedata::CollectionUses collections;
-  std::map<privatedata::CollectionName, std::set<std::string>> asked;  // endpoints or PKI-IDs
-  std::optional<privatedata::StoreLoss> loss;
-  std::optional<privatedata::CommittedReader> store;
-  std::shared_ptr<const follower::JudgedBlocks> shown{};  // Applications read this state.
-  privatedata::Unerased unerased{};
+  privatestore::StoreUse pushed;
+  privatestore::CollectionUses collections;
+  std::map<privatestore::CollectionName, std::set<std::string>> asked;  // endpoints or PKI-IDs
+  std::optional<privatestore::StoreLoss> loss;
+  std::optional<privatestore::CommittedReader> store;
+  std::shared_ptr<const committer::ValidatedBlocks> shown{};  // Applications read this state.
+  privatestore::Unerased unerased{};
   bool is_unerased_at_fabric = false;  // The Fabric peer's stores in a shared folder may have removed values.
 };
 
@@ -36,6 +36,6 @@ PrivateDataFacts FindPrivateDataFacts(node::Channel& peer, const channel::Gossip
 base::Result<nlohmann::json> DescribePrivateData(const PrivateDataFacts& facts);
 // Does the same for one collection, whose keys it checks even in blocks that the store has yet to look at.
 base::Result<nlohmann::json> DescribePrivateLoss(const PrivateDataFacts& facts,
-                                                 const privatedata::CollectionName& collection);
+                                                 const privatestore::CollectionName& collection);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

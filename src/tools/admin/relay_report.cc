@@ -13,7 +13,7 @@
 #include "msp/certificate.h"
 #include "runtime/server_certificate.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::json;
 
@@ -195,4 +195,4 @@ json DescribeRelay(runtime::RealPeer& peer, const std::string& channel, const st
   return RelayReport(peer, ca_file).Describe(channel);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

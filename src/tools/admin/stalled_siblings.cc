@@ -7,7 +7,7 @@
 #include "config/siblings.h"
 #include "delivery/orderer_endpoints.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 constexpr base::Duration kSiblingSampleInterval = std::chrono::seconds(10);
@@ -67,4 +67,4 @@ void StalledSiblings::Sample() {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

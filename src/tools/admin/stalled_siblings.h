@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "runtime/real_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Use it on the peer's executor. The executor and the peer are borrowed. It logs each stall once.
 class StalledSiblings {
@@ -38,4 +38,4 @@ class StalledSiblings {
   base::Handle timer_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

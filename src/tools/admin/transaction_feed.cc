@@ -9,7 +9,7 @@
 #include "admin/admin_call.h"
 #include "admin/admin_report.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -17,13 +17,13 @@ using base::Result;
 
 namespace {
 
-// Returns the follower that judges the requested transactions, now or later, or the reason why none will.
-Result<follower::Follower*> FindJudge(runtime::RealPeer& peer, const FeedQuestion& question) {
+// Returns the committer that validates the requested transactions, now or later, or the reason why none will.
+Result<committer::Committer*> FindCommitter(runtime::RealPeer& peer, const FeedQuestion& question) {
   const ledger::Ledger* ledger = peer.FindLedger(question.channel);
   if (ledger == nullptr) return std::unexpected(NotInChannel(peer, question.channel));
   node::Channel* joined = peer.FindChannel(question.channel);
   if (joined == nullptr) return Fail(ErrorCode::kUnavailable, "channel '{}' is not running yet", question.channel);
-  if (joined->follower() == nullptr) {
+  if (joined->committer() == nullptr) {
     return Fail(ErrorCode::kNotFound,
                 "this peer does not validate transactions: grapevine.validation.enabled is false");
   }
@@ -31,13 +31,13 @@ Result<follower::Follower*> FindJudge(runtime::RealPeer& peer, const FeedQuestio
     return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger begins with block {}", question.from.block,
                 ledger->first_block());
   }
-  const follower::FollowerStatus status = joined->follower()->status();
-  if (question.from.block >= joined->follower()->first_disputed()) {
+  const committer::CommitterStatus status = joined->committer()->status();
+  if (question.from.block >= joined->committer()->first_disputed()) {
     return Fail(ErrorCode::kUnavailable, "channel '{}' is in dispute: {}", question.channel, status.reason);
   }
-  const bool judges =
-      status.state != follower::FollowerState::kStopped && status.state != follower::FollowerState::kNotJudged;
-  if (judges || question.from.block < status.height) return joined->follower();
+  const bool validates =
+      status.state != committer::CommitterState::kStopped && status.state != committer::CommitterState::kNotValidated;
+  if (validates || question.from.block < status.height) return joined->committer();
   return Fail(ErrorCode::kNotFound, "channel '{}' is validated up to height {} only: {}", question.channel,
               status.height, status.reason);
 }
@@ -57,7 +57,7 @@ void TransactionFeed::Serve(std::shared_ptr<base::UnaryCall> call) {
   FeedQuestion question{.channel = TextOf(*call, "channel"),
                         .chaincode = TextOf(*call, "chaincode"),
                         .from = {.block = NumberOf(*call, "block"), .transaction = NumberOf(*call, "transaction")}};
-  if (const auto judge = FindJudge(peer_, question); !judge) return Refuse(*call, judge.error());
+  if (const auto committer = FindCommitter(peer_, question); !committer) return Refuse(*call, committer.error());
   if (calls_.size() >= config_.max_calls) {
     return Refuse(*call, {ErrorCode::kExhausted, fmt::format("{} others follow transactions", config_.max_calls)});
   }
@@ -75,17 +75,17 @@ void TransactionFeed::Serve(std::shared_ptr<base::UnaryCall> call) {
 // Reads if there is something to read, else when there is.
 void TransactionFeed::Go(std::uint64_t id) {
   Waiting& waiting = calls_.at(id);
-  const auto judge = FindJudge(peer_, waiting.question);
-  if (!judge) return End(id, std::unexpected(judge.error()));
-  if (waiting.question.from.block >= (*judge)->shown().height) {
-    waiting.growth = (*judge)->OnGrowth([this, id] { Go(id); });
+  const auto committer = FindCommitter(peer_, waiting.question);
+  if (!committer) return End(id, std::unexpected(committer.error()));
+  if (waiting.question.from.block >= (*committer)->shown().height) {
+    waiting.growth = (*committer)->OnGrowth([this, id] { Go(id); });
     return;
   }
   waiting.growth.Reset();
   waiting.is_reading = true;
-  waiting.read = (*judge)->Read(
+  waiting.read = (*committer)->Read(
       [question = waiting.question, bounds = config_.bounds,
-       end = std::min((*judge)->first_disputed(), (*judge)->shown().height)](const follower::JudgedBlocks& blocks) {
+       end = std::min((*committer)->first_disputed(), (*committer)->shown().height)](const committer::ValidatedBlocks& blocks) {
         return ReadTransactionLines(blocks.Until(end), question, bounds);
       },
       [this, id](const Result<FeedLines>& lines) { End(id, lines); });
@@ -101,4 +101,4 @@ void TransactionFeed::End(std::uint64_t id, const Result<FeedLines>& lines) {
   call.Respond({.status = {}, .response = base::Bytes(std::move(answer))});
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -1,5 +1,5 @@
 // Answers clients that follow the transactions of a channel (admin_protocol.h, Transactions): at once if there are new
-// ones, otherwise when the next block is judged. A waiting client costs nothing.
+// ones, otherwise when the next block is validated. A waiting client costs nothing.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 #include "client/decoding/transaction_lines.h"
 #include "runtime/real_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct TransactionFeedConfig {
   std::size_t max_calls = 100;  // at a time, of all channels
@@ -54,4 +54,4 @@ class TransactionFeed {
   std::uint64_t next_call_ = 0;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -18,7 +18,7 @@
 #include "datafolder/backup/backup_folder.h"
 #include "datafolder/takeover/shared_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -39,7 +39,7 @@ struct BackupOptions {
 
 std::string BackupMegabytes(std::uint64_t bytes) { return fmt::format("{:.1f} MB", static_cast<double>(bytes) / 1e6); }
 
-runtime::BackupProgress ShowBackupProgress(std::ostream& err, const char* verb) {
+datafolder::BackupProgress ShowBackupProgress(std::ostream& err, const char* verb) {
   return [&err, verb, due = std::chrono::steady_clock::time_point()](const std::string& path,
                                                                      std::uint64_t bytes) mutable {
     const auto now = std::chrono::steady_clock::now();
@@ -50,8 +50,8 @@ runtime::BackupProgress ShowBackupProgress(std::ostream& err, const char* verb) 
 }
 
 // Asks the peer, or reads its configuration if it does not run.
-Result<runtime::BackupOrder> FindPeerToBackUp(NodeTarget target, std::ostream& err) {
-  runtime::BackupOrder order;
+Result<datafolder::BackupOrder> FindPeerToBackUp(NodeTarget target, std::ostream& err) {
+  datafolder::BackupOrder order;
   target.wait = target.wait.value_or(0);
   const auto status = CallNode(target, kAdminStatus, "{}");
   if (status) {
@@ -85,14 +85,14 @@ Result<void> BecomeBackupOwner(runtime::ActingUser& user, const runtime::FolderO
               owner.name, folder);
 }
 
-Result<runtime::BackupReport> BackUpPeer(const BackupOptions& options, std::ostream& err) {
+Result<datafolder::BackupReport> BackUpPeer(const BackupOptions& options, std::ostream& err) {
   GRAPEVINE_ASSIGN(auto&& order, FindPeerToBackUp(options.target, err));
   order.target = options.folder;
   order.accepts_loss = options.accepts_loss;
   order.progress = ShowBackupProgress(err, "copied");
   runtime::ActingUser user;
   if (const auto owner = runtime::FindOtherOwner(order.data_folder)) {
-    auto done = runtime::CheckBackupOrder(order);
+    auto done = datafolder::CheckBackupOrder(order);
     if (done) done = BecomeBackupOwner(user, *owner, options.folder);
     if (!done) return std::unexpected(done.error());
   }
@@ -103,18 +103,18 @@ Result<runtime::BackupReport> BackUpPeer(const BackupOptions& options, std::ostr
   }
   const base::Handle mask([before = umask(S_IRWXG | S_IRWXO)] { umask(before); });
   runtime::PosixFileSystem files;
-  return runtime::MakeBackup(files, order);
+  return datafolder::MakeBackup(files, order);
 }
 
-Result<runtime::BackupReport> VerifyBackupAsOwner(const std::string& folder, std::ostream& err) {
+Result<datafolder::BackupReport> VerifyBackupAsOwner(const std::string& folder, std::ostream& err) {
   runtime::ActingUser user;
   const auto owner =
-      runtime::FindOtherOwner(runtime::OwnPartOf(folder)).or_else([&] { return runtime::FindOtherOwner(folder); });
-  if (owner && runtime::BackupFolder::IsInterrupted(folder)) {
+      runtime::FindOtherOwner(datafolder::OwnPartOf(folder)).or_else([&] { return runtime::FindOtherOwner(folder); });
+  if (owner && datafolder::BackupFolder::IsInterrupted(folder)) {
     GRAPEVINE_TRY(user.Become(*owner));
   }
   runtime::PosixFileSystem files;
-  return runtime::VerifyBackup(files, folder, ShowBackupProgress(err, "verified"));
+  return datafolder::VerifyBackup(files, folder, ShowBackupProgress(err, "verified"));
 }
 
 Result<void> RunBackup(BackupOptions options, CommandContext& context) {
@@ -127,7 +127,7 @@ Result<void> RunBackup(BackupOptions options, CommandContext& context) {
   options.folder = folder;
   GRAPEVINE_ASSIGN(const auto& report,
                    options.verifies ? VerifyBackupAsOwner(folder, context.err) : BackUpPeer(options, context.err));
-  const runtime::BackupContents& contents = report.contents;
+  const datafolder::BackupContents& contents = report.contents;
   std::uint64_t bytes = 0;
   for (const auto& [path, file] : contents.files) bytes += file.size;
   json answer = {{"folder", options.folder},
@@ -172,4 +172,4 @@ void AddBackupCommand(CLI::App& app, CommandContext& context) {
       "  grapevine backup --verify /backup/grapevine --json");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

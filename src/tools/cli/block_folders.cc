@@ -5,7 +5,7 @@
 
 #include "ledger/block_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -34,4 +34,4 @@ std::vector<std::string> FindBlockFolders(base::FileSystem& files, const std::st
   return found;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

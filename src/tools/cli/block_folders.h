@@ -6,11 +6,11 @@
 
 #include "base/files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Folders with block files, one per channel: `folder` itself, or those of the channels below it in the layouts of
 // orderers (chains/), peers (chains/chains/ in ledgersData) and peers' data folders. A folder with a gap between its
 // files counts.
 std::vector<std::string> FindBlockFolders(base::FileSystem& files, const std::string& folder);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

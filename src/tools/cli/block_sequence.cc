@@ -5,7 +5,7 @@
 #include "ledger/block.h"
 #include "ledger/sealed_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Result;
@@ -67,4 +67,4 @@ Result<std::optional<base::Bytes>> BlockSequence::Next() {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "ledger/block_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // One thread. Nothing is changed.
 class BlockSequence {
@@ -46,4 +46,4 @@ class BlockSequence {
   std::uint64_t unfinished_bytes_ = 0;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -31,7 +31,7 @@
 #include "os/worker_pool.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -362,4 +362,4 @@ void AddChaincodeCommand(CLI::App& app, CommandContext& context) {
       ->footer("Example:\n  grapevine chaincode status basic");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "admin/admin_report.h"
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -167,4 +167,4 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
       "  grapevine channel leave -c mychannel --socket /var/hyperledger/production/grapevine/admin.sock");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

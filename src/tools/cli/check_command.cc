@@ -27,7 +27,7 @@
 #include "datafolder/disk_space.h"
 #include "datafolder/takeover/take_over_check.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using config::ConfigFinding;
@@ -132,7 +132,7 @@ ConfigFindings CheckFabricChannels(base::FileSystem& files, const config::Config
   ConfigFindings findings = runtime::CheckChannelNeeds(files, configuration);
   const auto folder = TemporaryFolder::Make("check");
   const auto scratch = folder ? base::Result<std::string>((*folder)->path()) : std::unexpected(folder.error());
-  std::ranges::move(runtime::CheckMissingPrivateData(files, configuration, scratch), std::back_inserter(findings));
+  std::ranges::move(datafolder::CheckMissingPrivateData(files, configuration, scratch), std::back_inserter(findings));
   return findings;
 }
 
@@ -153,11 +153,11 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   std::ranges::move(runtime::CheckKeyExchange(configuration), std::back_inserter(findings));
   std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
   runtime::PosixFileSystem files;
-  std::ranges::move(runtime::CheckTakeOver(files, configuration), std::back_inserter(findings));
+  std::ranges::move(datafolder::CheckTakeOver(files, configuration), std::back_inserter(findings));
   for (const ConfigFinding& need : CheckFabricChannels(files, configuration)) {
     findings.emplace_back(need).rule = Printable(need.rule);  // It has names that other organisations chose.
   }
-  std::ranges::move(runtime::CheckCompression(files, configuration), std::back_inserter(findings));
+  std::ranges::move(datafolder::CheckCompression(files, configuration), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
   config::EffectiveSettings settings;
   if (options.shows_settings) {
@@ -169,4 +169,4 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   return config::HasError(findings) ? 1 : 0;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 #include <ostream>
 #include <string>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct CheckOptions {
   std::string config;  // a file, or its folder; empty: as runtime::LoadConfiguration finds it
@@ -18,4 +18,4 @@ struct CheckOptions {
 // status: 0, or 1 if there is an error or no readable file.
 int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& err);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

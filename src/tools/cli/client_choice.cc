@@ -11,7 +11,7 @@
 #include "os/read_file.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -289,4 +289,4 @@ std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profi
   return project::ReadYaml(text, connection_profile, list).value_or(std::vector<std::string>());
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

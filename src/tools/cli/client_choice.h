@@ -7,7 +7,7 @@
 #include "client/remote_blocks.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The options as they were typed; an empty one was not.
 struct ClientArguments {
@@ -51,4 +51,4 @@ base::Result<void> CheckForkIsNotMeant(const std::string& target, const std::str
 // Returns the names of the peers that a connection profile lists for its client's organisation, if it can be read.
 std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profile);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

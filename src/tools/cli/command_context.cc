@@ -12,7 +12,7 @@
 #include "client/printable.h"
 #include "admin/admin_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -96,4 +96,4 @@ Result<void> PrintAnswer(const NodeTarget& target, const Result<nlohmann::json>&
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

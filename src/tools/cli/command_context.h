@@ -17,7 +17,7 @@ class App;
 class Option;
 }  // namespace CLI
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Lives as long as the command line is parsed and run. Commands add themselves with callbacks that set `status`.
 struct CommandContext {
@@ -76,4 +76,4 @@ base::Result<void> PrintAnswer(const NodeTarget& target, const base::Result<nloh
                                const std::function<void(const nlohmann::json&)>& print,
                                std::string (*to_json)(const nlohmann::json&) = IndentedJson);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "cli/unknown_command.h"
 #include "dev/service_bridge.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -117,4 +117,4 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   return context.status;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

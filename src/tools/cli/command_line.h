@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct ProgramInfo {
   std::string version;
@@ -24,4 +24,4 @@ inline constexpr const char* kNotOptimised =
 int RunCommandLine(const ProgramInfo& program, std::vector<std::string> arguments, std::ostream& out,
                    std::ostream& err);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "base/ascii.h"
 #include "base/escaping.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 base::Result<void> Confirm(const std::vector<std::string>& matters, bool is_confirmed, std::ostream& err) {
   if (matters.empty() || is_confirmed) return {};
@@ -41,4 +41,4 @@ std::string QuotedForShell(const std::string& word) {
   return base::QuoteForShell(word);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Asks at the terminal whether to go on, unless there is nothing to confirm or --yes was given. Without a terminal it
 // fails with kInvalid and lists `matters`, which the caller has shown already.
@@ -18,4 +18,4 @@ base::Result<void> AskToGoOn(std::ostream& err);
 // Quotes a word of a printed command only as far as a shell needs it, so that a policy stays readable.
 std::string QuotedForShell(const std::string& word);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -17,7 +17,7 @@
 #include "dev/dev_run.h"
 #include "project/starter.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -307,4 +307,4 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

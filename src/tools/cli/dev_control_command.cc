@@ -13,7 +13,7 @@
 #include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -170,4 +170,4 @@ void AddDevControlCommands(CLI::App& dev, CommandContext& context) {
   stop.footer("Example:\n  grapevine dev stop --folder ./test-network");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

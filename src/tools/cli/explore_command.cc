@@ -12,7 +12,7 @@
 #include "dev/page/page_routes.h"
 #include "os/signal_watch.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Result;
@@ -115,4 +115,4 @@ void AddExploreCommand(CLI::App& app, CommandContext& context) {
       "  grapevine explore --address peer0.org1.example.com:7051 --tls-root ca.crt --msp ./user/msp --msp-id Org1MSP");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "datafolder/takeover/fabric_import.h"
 #include "datafolder/takeover/preparation_lock.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 struct ImportOptions {
@@ -21,8 +21,8 @@ struct ImportOptions {
   bool json = false;
 };
 
-void PrintImport(const runtime::FabricImport& done, const std::string& to, std::ostream& out) {
-  for (const runtime::ImportedLedger& ledger : done.ledgers) {
+void PrintImport(const datafolder::FabricImport& done, const std::string& to, std::ostream& out) {
+  for (const datafolder::ImportedLedger& ledger : done.ledgers) {
     if (ledger.left_out.empty()) {
       out << fmt::format("{}: height {}, {} sets of private data{}\n", ledger.channel, ledger.height,
                          ledger.private_sets, ledger.is_paused ? ", paused" : "");
@@ -37,9 +37,9 @@ void PrintImport(const runtime::FabricImport& done, const std::string& to, std::
   out << fmt::format("{} is ready for `grapevine node start`\n", to);
 }
 
-void PrintImportJson(const runtime::FabricImport& done, const std::string& to, std::ostream& out) {
+void PrintImportJson(const datafolder::FabricImport& done, const std::string& to, std::ostream& out) {
   nlohmann::ordered_json channels = nlohmann::ordered_json::array();
-  for (const runtime::ImportedLedger& ledger : done.ledgers) {
+  for (const datafolder::ImportedLedger& ledger : done.ledgers) {
     auto& channel = channels.emplace_back(nlohmann::ordered_json{{"channel", ledger.channel}});
     if (ledger.left_out.empty()) {
       channel["height"] = ledger.height;
@@ -66,11 +66,11 @@ base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
   }
   runtime::PosixFileSystem files;
   runtime::LogOutput progress;  // on standard error
-  const runtime::ImportControl control{.log = {&progress, "import"},
+  const datafolder::ImportControl control{.log = {&progress, "import"},
                                        .snapshots_folder = configuration.snapshots_folder,
                                        .compress = configuration.blocks.compress};
-  const auto claim = runtime::ClaimDataFolder(configuration.data_folder, control.log);
-  GRAPEVINE_ASSIGN(const auto& done, runtime::ImportFabricFolder(files, options.folder, configuration.data_folder,
+  const auto claim = datafolder::ClaimDataFolder(configuration.data_folder, control.log);
+  GRAPEVINE_ASSIGN(const auto& done, datafolder::ImportFabricFolder(files, options.folder, configuration.data_folder,
                                                                  configuration.organization, control));
   (options.json ? PrintImportJson : PrintImport)(done, configuration.data_folder, out);
   return {};
@@ -92,4 +92,4 @@ void AddImportCommand(CLI::App& node, CommandContext& context) {
       "  CORE_PEER_FILESYSTEMPATH=/var/lib/grapevine grapevine node import /var/hyperledger/production");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -22,7 +22,7 @@
 #include "project/plan_text.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr char kNetworkDataFolder[] = "grapevine-dev";
@@ -215,4 +215,4 @@ void AddInitCommand(CLI::App& dev, CommandContext& context) {
   init->footer("Examples:\n  grapevine dev init\n  grapevine dev init --from network/configtx.yaml --print");
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 inline constexpr std::size_t kMaxProjectEntries = 500'000;
 
@@ -30,4 +30,4 @@ base::Result<void> InitProject(const InitOptions& options, std::ostream& out);
 
 void AddInitCommand(CLI::App& dev, CommandContext& context);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

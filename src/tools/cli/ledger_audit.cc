@@ -27,7 +27,7 @@
 #include "validation/chain_validator.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using base::Bytes;
@@ -39,7 +39,7 @@ using validation::PreparedBlock;
 constexpr std::size_t kMaxBatchBlocks = 200;
 constexpr std::size_t kMaxBatchBytes = 32 * 1024 * 1024;
 
-// What a judged chain leaves behind, in a temporary folder: the world state and the ids of all transactions.
+// What a validated chain leaves behind, in a temporary folder: the world state and the ids of all transactions.
 class AuditStore {
  public:
   static Result<std::unique_ptr<AuditStore>> Make() {
@@ -117,7 +117,7 @@ class Auditor {
       : blocks_(std::move(blocks)),
         store_(store),
         options_(options),
-        judge_(store.state(), options.database, store.FindId(), {}),
+        validator_(store.state(), options.database, store.FindId(), {}),
         lanes_(runtime::UsableProcessors()) {}
 
   Result<AuditReport> Run() {
@@ -128,9 +128,9 @@ class Auditor {
         report_.unfinished_bytes = blocks_.unfinished_bytes();
         break;
       }
-      if (judge_.position().height != 0) Prepare(batch);
+      if (validator_.position().height != 0) Prepare(batch);
       for (const AuditedBlock& block : batch) {
-        GRAPEVINE_TRY(Judge(block));
+        GRAPEVINE_TRY(Validate(block));
         if (!report_.difference.empty()) break;
       }
       GRAPEVINE_TRY(store_.Write());
@@ -169,8 +169,8 @@ class Auditor {
 
   // Names the transactions that differ from what was signed, in a block that differs from what was ordered.
   std::string ChangedTransactions(const Bytes& bytes) {
-    if (judge_.position().height == 0) return {};
-    auto block = PreparedBlock::Parse(bytes, judge_.position().config);
+    if (validator_.position().height == 0) return {};
+    auto block = PreparedBlock::Parse(bytes, validator_.position().config);
     if (!block) return {};
     block->CheckSignatures(lanes_.front().checker);
     // Some never were in good order, and every peer found them invalid for that.
@@ -188,8 +188,8 @@ class Auditor {
   }
 
   void Prepare(std::vector<AuditedBlock>& batch) {
-    const msp::ChannelConfigPtr& config = judge_.position().config;
-    const std::uint64_t first = judge_.position().height;
+    const msp::ChannelConfigPtr& config = validator_.position().config;
+    const std::uint64_t first = validator_.position().height;
     if (config != lanes_config_) {
       for (Lane& lane : lanes_) lane.signers = {};
       lanes_config_ = config;
@@ -208,14 +208,14 @@ class Auditor {
     work(lanes_.front());
   }
 
-  Result<void> Judge(const AuditedBlock& block) {
+  Result<void> Validate(const AuditedBlock& block) {
     if (!block.genuine) {
       report_.difference = fmt::format("block {} is not genuine: {}", report_.height, block.genuine.error().message);
       return {};
     }
-    if (!block.prepared) return JudgeGenesis(block.bytes);
+    if (!block.prepared) return ValidateGenesis(block.bytes);
     if (!*block.prepared) return std::unexpected(block.prepared->error());
-    auto taken = Take((*block.prepared)->block, judge_.Judge(**block.prepared));
+    auto taken = Take((*block.prepared)->block, validator_.Validate(**block.prepared));
     if (taken && report_.difference.empty()) CountAnonymous(**block.prepared);
     return taken;
   }
@@ -229,7 +229,7 @@ class Auditor {
     }
   }
 
-  Result<void> JudgeGenesis(const Bytes& bytes) {
+  Result<void> ValidateGenesis(const Bytes& bytes) {
     GRAPEVINE_ASSIGN(const auto& block, validation::ParsedBlock::Parse(bytes));
     if (!block.transactions.empty()) report_.channel = block.transactions.front().channel_id;
     if (!options_.genesis.empty()) {
@@ -239,7 +239,7 @@ class Auditor {
         return {};
       }
     }
-    return Take(block, judge_.Judge(bytes));
+    return Take(block, validator_.Validate(bytes));
   }
 
   Result<void> Take(const validation::ParsedBlock& block, Result<state::BlockChanges> changes) {
@@ -262,8 +262,8 @@ class Auditor {
 
   void Compare(const validation::ParsedBlock& block, state::BlockChanges& changes) {
     const ByteView codes = ledger::TransactionCodes(block.view).value_or("");
-    const auto judged = [](char code) { return static_cast<std::uint8_t>(code) != 254; };
-    if (codes.size() == changes.codes.size() && std::ranges::all_of(codes, judged)) {
+    const auto validated = [](char code) { return static_cast<std::uint8_t>(code) != 254; };
+    if (codes.size() == changes.codes.size() && std::ranges::all_of(codes, validated)) {
       ++report_.blocks_with_codes;
       const auto [stored, right] = std::ranges::mismatch(codes, changes.codes);
       if (stored != codes.end()) {
@@ -304,7 +304,7 @@ class Auditor {
   BlockSequence blocks_;
   AuditStore& store_;
   const AuditOptions& options_;
-  validation::ChainJudge judge_;
+  validation::ChainValidator validator_;
   std::vector<Lane> lanes_;
   msp::ChannelConfigPtr lanes_config_;  // the configuration whose signers they remember
   std::string damage_;                  // damage in the files, behind what was read
@@ -320,4 +320,4 @@ Result<AuditReport> AuditLedger(base::FileSystem& files, const std::string& fold
   return Auditor(std::move(blocks), *store, options).Run();
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -1,4 +1,4 @@
-// Judges a recorded chain anew, from its genesis block on, and compares the outcome with what its peer has stored.
+// Validates a recorded chain again, from its genesis block on, and compares the outcome with what its peer has stored.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "state/block_step.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct AuditOptions {
   base::Bytes genesis;  // what block 0 must be; empty: it is trusted as it is
@@ -31,12 +31,12 @@ struct AnonymousCreator {
 
 struct AuditReport {
   std::string channel;
-  std::uint64_t height = 0;  // blocks below it are judged and right
+  std::uint64_t height = 0;  // blocks below it are validated and right
   std::uint64_t transactions = 0;
   std::uint64_t valid_transactions = 0;
-  std::string commit_hash;  // the raw hash of the last judged block
+  std::string commit_hash;  // the raw hash of the last validated block
   // Blocks for which the files say what became of their transactions, and those with a commit hash. Others were stored
-  // by a node that does not judge.
+  // by a node that does not validate.
   std::uint64_t blocks_with_codes = 0;
   std::uint64_t blocks_with_hash = 0;
   // What is wrong with the next block, in words; empty if everything is right.
@@ -53,4 +53,4 @@ struct AuditReport {
 // processors. An error: the files or the temporary folder cannot be used. Damaged files are a difference.
 base::Result<AuditReport> AuditLedger(base::FileSystem& files, const std::string& folder, const AuditOptions& options);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -25,7 +25,7 @@
 #include "datafolder/snapshot_ledger.h"
 #include "datafolder/takeover/shared_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 struct CheckedChain : ledger::ChainReport {
@@ -180,7 +180,7 @@ int ExamineChannels(const LedgerOptions& options, std::ostream& out, std::ostrea
   runtime::PosixFileSystem files;
   std::vector<std::string> folders = FindBlockFolders(files, options.folder);
   // Each program has its own blocks in a folder that is shared with a Fabric peer.
-  std::ranges::move(FindBlockFolders(files, runtime::OwnPartOf(options.folder)), std::back_inserter(folders));
+  std::ranges::move(FindBlockFolders(files, datafolder::OwnPartOf(options.folder)), std::back_inserter(folders));
   if (folders.empty()) {
     err << fmt::format(
         "Error: no block files in '{}': name a channel's folder, a peer's ledgersData or an orderer's folder\n",
@@ -209,7 +209,7 @@ int ExamineChannels(const LedgerOptions& options, std::ostream& out, std::ostrea
 // Checks every record; with `verify` also each hash, orderer signature and configuration update.
 int CheckLedger(const LedgerOptions& options, bool verify, std::ostream& out, std::ostream& err) {
   return ExamineChannels(options, out, err, [&](auto& files, const std::string& folder) -> base::Result<CheckedChain> {
-    auto report = verify ? follower::VerifyStoredChain(files, folder, runtime::SnapshotFolderOf(folder))
+    auto report = verify ? committer::VerifyStoredChain(files, folder, datafolder::SnapshotFolderOf(folder))
                          : ledger::VerifyChain(files, folder, {.verify = false, .limits = {}});
     if (!report) return std::unexpected(report.error());
     return CheckedChain{std::move(*report), verify};
@@ -290,4 +290,4 @@ void AddLedgerCommand(CLI::App& app, CommandContext& context) {
       "  grapevine ledger audit /var/hyperledger/production/ledgersData --genesis mychannel.block");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 #include <ostream>
 #include <string>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct LedgerOptions {
   // A channel's block folder, a peer's `ledgersData` or an orderer's ledger folder; with several channels all of them.
@@ -15,8 +15,8 @@ struct LedgerOptions {
   bool couchdb = false;
 };
 
-// Judges every transaction anew and names the first difference from what the ledger says. Returns 0, or 1 if there is
+// Validates every transaction again and names the first difference from what the ledger says. Returns 0, or 1 if there is
 // one or the files cannot be read.
 int RunLedgerAudit(const LedgerOptions& options, std::ostream& out, std::ostream& err);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -14,7 +14,7 @@
 #include "client/decoding/state_report.h"
 #include "client/decoding/transaction_report.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -157,4 +157,4 @@ Result<json> LedgerSource::CallAsUser(std::string_view method, const json& reque
   return DescribeKey(*ledger, {channel, text("chaincode"), text("key"), request["history"] == true});
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 #include "cli/peer_choice.h"
 #include "os/worker_pool.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct LedgerTarget : NodeTarget {
   ClientArguments client;
@@ -45,4 +45,4 @@ class LedgerSource {
   std::unique_ptr<PeerClient> peer_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

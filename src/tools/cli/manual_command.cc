@@ -11,7 +11,7 @@
 #include "cli/subcommands.h"
 #include "scenario/library.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 // Calls `visit` for the program and all its commands, each with the words behind the program's name: " channel join".
@@ -155,4 +155,4 @@ void AddManualCommands(CLI::App& app, CommandContext& context) {
       ->callback([&app, &context] { context.out << ManPage(app, context.version); });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -71,4 +71,4 @@ base::Result<NodeFiles> ReadOrderer(const std::string& network) {
                     organizations.string());
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "msp/msp_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct NodeFiles {
   std::string name{};  // "peer0.org1"
@@ -26,4 +26,4 @@ base::Result<std::vector<NodeFiles>> ReadPeers(const std::string& network, std::
 // Reads the TLS files of the first orderer below `network`/crypto/ordererOrganizations.
 base::Result<NodeFiles> ReadOrderer(const std::string& network);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

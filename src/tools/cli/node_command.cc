@@ -15,7 +15,7 @@
 #include "admin/admin_report.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -275,4 +275,4 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
       "  grapevine node status --json --socket /var/hyperledger/production/grapevine/admin.sock");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

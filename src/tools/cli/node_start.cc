@@ -56,7 +56,7 @@
 #include "datafolder/takeover/take_over_check.h"
 #include "validation/known_identities.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -169,7 +169,7 @@ class NodeProcess {
     LogResources();
     GRAPEVINE_TRY(LeaveRoot());
     AnswerProbes(/*may_use_token=*/false);
-    claim_ = runtime::ClaimDataFolder(configuration_.data_folder, log_);
+    claim_ = datafolder::ClaimDataFolder(configuration_.data_folder, log_);
     if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
     config::ConfigFindings findings = std::move(loaded.reading.findings);
     std::ranges::move(config::Advise(configuration_), std::back_inserter(findings));
@@ -238,15 +238,15 @@ class NodeProcess {
   Result<void> PrepareDataFolder() {
     AnswerProbes(/*may_use_token=*/true);
     const std::string& own = configuration_.data_folder;
-    if (!claim_ && file_system_.MakeFolder(own)) claim_ = runtime::ClaimDataFolder(own, log_);
+    if (!claim_ && file_system_.MakeFolder(own)) claim_ = datafolder::ClaimDataFolder(own, log_);
     const std::string& shared = configuration_.shared_folder;
     // A running Fabric peer keeps the folder as it is, since this start will fail.
     const std::string& whole = shared.empty() ? own : shared;
-    if (!runtime::IsFabricPeerRunning(whole)) runtime::CloseStoresToOthers(whole, log_);
+    if (!datafolder::IsFabricPeerRunning(whole)) datafolder::CloseStoresToOthers(whole, log_);
     auto done =
-        runtime::CopyLinkedBlocks(file_system_, configuration_.data_folder, {.log = log_, .stop_asked = IsStopPending});
+        datafolder::CopyLinkedBlocks(file_system_, configuration_.data_folder, {.log = log_, .stop_asked = IsStopPending});
     if (done && !shared.empty())
-      done = runtime::AdoptRestoredBlocks(file_system_, shared, configuration_.data_folder, log_);
+      done = datafolder::AdoptRestoredBlocks(file_system_, shared, configuration_.data_folder, log_);
     return done ? TakeOver() : done;
   }
 
@@ -263,7 +263,7 @@ class NodeProcess {
   Result<void> TakeOver() {
     if (configuration_.shared_folder.empty()) return {};
     auto shared =
-        runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder, configuration_.organization, log_,
+        datafolder::SharedFolder::TakeOver(file_system_, configuration_.shared_folder, configuration_.organization, log_,
                                         IsStopPending, configuration_.snapshots_folder, configuration_.blocks.compress);
     if (!shared) return std::unexpected(shared.error());
     (*shared)->Attach(hooks_);
@@ -284,7 +284,7 @@ class NodeProcess {
     peer_ = &hosted_->peer();
     workers_.ShowIn(peer_->metrics());
     loop_.ShowIn(peer_->metrics());
-    disk_space_.emplace(loop_, workers_, peer_->metrics(), runtime::ChainsFolder(configuration_.data_folder));
+    disk_space_.emplace(loop_, workers_, peer_->metrics(), datafolder::ChainsFolder(configuration_.data_folder));
     return {};
   }
 
@@ -330,9 +330,9 @@ class NodeProcess {
   // peer.
   void AnnounceWhenServed() {
     for (const std::string& channel : peer_->Channels()) {
-      follower::Follower* const follower = runtime::FindBeginning(*peer_, channel);
-      if (follower == nullptr) continue;
-      states_opening_[channel] = follower->OnGrowth([this, channel] {
+      committer::Committer* const committer = runtime::FindBeginning(*peer_, channel);
+      if (committer == nullptr) continue;
+      states_opening_[channel] = committer->OnGrowth([this, channel] {
         states_opening_.erase(channel);
         if (states_opening_.empty()) Announce();
       });
@@ -458,11 +458,11 @@ class NodeProcess {
   runtime::RealPeer* peer_ = nullptr;  // that of `hosted_`
   // It is destroyed before the peer, because cancelling its job updates the peer's metrics.
   runtime::StorageTrimmer trimmer_{loop_, workers_};
-  std::optional<runtime::DiskSpaceWatch> disk_space_;
+  std::optional<datafolder::DiskSpaceWatch> disk_space_;
   std::optional<runtime::StatsdSender> statsd_;
   base::Handle troubles_;
   base::Handle log_summaries_;
-  std::map<std::string, base::Handle> states_opening_;  // by channel, until something of it is judged
+  std::map<std::string, base::Handle> states_opening_;  // by channel, until something of it is validated
   base::Handle announcement_;                           // at the latest
   std::unique_ptr<runtime::FileWatch> file_watch_;
   base::Handle reload_;
@@ -495,4 +495,4 @@ int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostrea
   return 1;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 #include <ostream>
 #include <string>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct NodeStartOptions {
   std::string config;           // core.yaml; empty: where Fabric looks for it
@@ -21,4 +21,4 @@ struct NodeStartOptions {
 // the node's state to the log.
 int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostream& err);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -19,7 +19,7 @@
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/shared_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -33,7 +33,7 @@ struct OfflineOptions {
   std::uint64_t block = 0;
 };
 
-using Change = std::function<Result<void>(runtime::DataFolder& data, const OfflineOptions& options)>;
+using Change = std::function<Result<void>(datafolder::DataFolder& data, const OfflineOptions& options)>;
 
 struct OfflineCommand {
   const char* name;
@@ -52,7 +52,7 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
     GRAPEVINE_TRY(user.Become(*owner));
   }
   runtime::PosixFileSystem files;
-  const auto data = runtime::DataFolder::Open(files, loaded.reading.configuration.data_folder);
+  const auto data = datafolder::DataFolder::Open(files, loaded.reading.configuration.data_folder);
   if (!data && data.error().code == ErrorCode::kUnavailable) {
     return base::Wrap(data.error(),
                       "as another peer node command is executing, wait for that command to complete its execution or "
@@ -62,7 +62,7 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
   // The next start would take the Fabric peer's channel over again.
   const std::string& shared = loaded.reading.configuration.shared_folder;
   if (!shared.empty() && command.name == std::string_view("unjoin")) {
-    GRAPEVINE_ASSIGN(const auto& had_it, runtime::SharedFolder::Unjoin(files, shared, options.channel, warnings));
+    GRAPEVINE_ASSIGN(const auto& had_it, datafolder::SharedFolder::Unjoin(files, shared, options.channel, warnings));
     if (had_it && !(*data)->HasLedger(options.channel)) {
       const auto removed = (*data)->Remove(options.channel);
       return !removed && removed.error().code == ErrorCode::kNotFound ? Result<void>() : removed;
@@ -72,7 +72,7 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
 }
 
 std::vector<OfflineCommand> OfflineCommands() {
-  using runtime::DataFolder;
+  using datafolder::DataFolder;
   return {
       {"pause", "Pause a channel of a stopped peer until it is resumed", true,
        [](DataFolder& data, const OfflineOptions& options) { return data.Pause(options.channel); },
@@ -123,4 +123,4 @@ void AddOfflineCommands(CLI::App& node, CommandContext& context) {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

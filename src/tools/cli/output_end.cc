@@ -13,7 +13,7 @@
 #include <cstring>
 #include <iostream>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -82,4 +82,4 @@ base::Result<bool> OutputEnd::Print(base::ByteView text) {
   return base::Fail(base::ErrorCode::kIo, "cannot write the output: {}", std::strerror(errno));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "base/executor.h"
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Catches the first SIGINT or SIGTERM and a pipe that has no reader, so that they do not kill the process but are
 // reported here. The second signal has its default effect, so that a stalled reader cannot hold the command up. One at
@@ -40,4 +40,4 @@ class OutputEnd {
   int output_ = -1;                           // standard output, if it is a pipe or socket
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "admin/moved_socket.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -89,4 +89,4 @@ Result<void> CheckOwnPeer(const NodeTarget& target) {
   return CheckForkIsNotMeant(peer->socket, "--socket " + peer->socket);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 #include "cli/command_context.h"
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct ChosenPeer {
   std::string socket{};
@@ -26,4 +26,4 @@ base::Result<ChosenPeer> ChoosePeer(const NodeTarget& target);
 // CheckForkIsNotMeant does. Commands call this before they change a peer.
 base::Result<void> CheckOwnPeer(const NodeTarget& target);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "client/printable.h"
 #include "admin/admin_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -92,4 +92,4 @@ void AddPeersCommand(CLI::App& app, CommandContext& context) {
       "  grapevine peers --json --config core.yaml");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -26,7 +26,7 @@
 #include "datafolder/takeover/preparation.h"
 #include "datafolder/takeover/preparation_lock.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 struct PrepareCommandOptions {
@@ -38,7 +38,7 @@ struct PrepareCommandOptions {
 // Runs the rounds of a preparation on a worker, while the loop watches for signals and for a node that starts.
 class PrepareProcess {
  public:
-  PrepareProcess(runtime::PreparationOptions options, const config::Configuration& configuration, bool follows,
+  PrepareProcess(datafolder::PreparationOptions options, const config::Configuration& configuration, bool follows,
                  std::ostream& out)
       : options_(std::move(options)), configuration_(configuration), follows_(follows), out_(out) {}
 
@@ -50,7 +50,7 @@ class PrepareProcess {
 
  private:
   struct Round {
-    std::vector<runtime::PreparedChannel> channels;
+    std::vector<datafolder::PreparedChannel> channels;
     std::vector<node::UnmetNeed> unmet;
   };
   using Outcome = base::Result<Round>;
@@ -60,21 +60,21 @@ class PrepareProcess {
   static constexpr base::Duration kPauseAfterFailure = std::chrono::minutes(1);
   static constexpr base::Duration kClaimInterval = std::chrono::milliseconds(100);
 
-  Outcome Prepare(const runtime::ImportControl& control) {
-    const auto lock = runtime::LockForPreparation(files_, options_.to);
-    if (runtime::IsDataFolderClaimed(options_.to)) return GiveWay();
+  Outcome Prepare(const datafolder::ImportControl& control) {
+    const auto lock = datafolder::LockForPreparation(files_, options_.to);
+    if (datafolder::IsDataFolderClaimed(options_.to)) return GiveWay();
     GRAPEVINE_ASSIGN(auto&& channels,
-                     lock ? runtime::PrepareTakeOver(files_, options_, control) : std::unexpected(lock.error()));
+                     lock ? datafolder::PrepareTakeOver(files_, options_, control) : std::unexpected(lock.error()));
     node::NeedsByChannel needs;
     bool is_complete = true;
-    for (const runtime::PreparedChannel& one : channels) {
+    for (const datafolder::PreparedChannel& one : channels) {
       is_complete = is_complete && one.needs.has_value();
       if (!one.skipped.empty()) continue;
       if (one.needs) {
         needs.emplace(one.channel, *one.needs);
       } else if (one.error || !follows_) {  // A sidecar must not search the block files every few seconds.
         auto read =
-            runtime::ReadFabricNeeds(files_, configuration_, options_.from, one.channel, /*with_chaincodes=*/false);
+            datafolder::ReadFabricNeeds(files_, configuration_, options_.from, one.channel, /*with_chaincodes=*/false);
         if (read) needs.emplace(one.channel, std::move(*read));
       }
     }
@@ -91,7 +91,7 @@ class PrepareProcess {
 
   void StartRound() {
     stop_ = {};
-    runtime::ImportControl control{.log = {&log_, "import"}};
+    datafolder::ImportControl control{.log = {&log_, "import"}};
     control.stop = stop_.get_token();
     control.stop_asked = [stop = control.stop] { return stop.stop_requested(); };
     control.snapshots_folder = configuration_.snapshots_folder;
@@ -106,7 +106,7 @@ class PrepareProcess {
 
   void WatchForNode() {
     timer_ = loop_.After(kClaimInterval, [this] {
-      if (runtime::IsDataFolderClaimed(options_.to)) stop_.request_stop();
+      if (datafolder::IsDataFolderClaimed(options_.to)) stop_.request_stop();
       WatchForNode();
     });
   }
@@ -129,7 +129,7 @@ class PrepareProcess {
 
   base::Result<void> Show(const Round& round) {
     base::Result<void> result;
-    for (const runtime::PreparedChannel& one : round.channels) {
+    for (const datafolder::PreparedChannel& one : round.channels) {
       const std::string& reason = one.error ? one.error->message : one.skipped;
       ShowIfNew(one.channel, reason.empty() ? fmt::format("{}: prepared to height {}", one.channel, one.height)
                                             : fmt::format("{}: not prepared: {}", one.channel, reason));
@@ -158,7 +158,7 @@ class PrepareProcess {
     if (!is_working_) loop_.Stop();
   }
 
-  const runtime::PreparationOptions options_;
+  const datafolder::PreparationOptions options_;
   const config::Configuration& configuration_;
   const bool follows_;
   std::ostream& out_;
@@ -192,7 +192,7 @@ base::Result<void> RunPrepare(const PrepareCommandOptions& options, std::ostream
     GRAPEVINE_TRY(user.Become(*owner));
     runtime::ActingUser::KeepReading();  // The Fabric peer's folder is often root's. New threads inherit this.
   }
-  if (const auto obstacle = runtime::CheckDataFolder(configuration.data_folder).obstacle) {
+  if (const auto obstacle = datafolder::CheckDataFolder(configuration.data_folder).obstacle) {
     return base::Fail(base::ErrorCode::kInvalid, "peer.fileSystemPath: {}; {}", obstacle->rule, obstacle->remedy);
   }
   runtime::StorageMemory::SetMegabytes(configuration.storage_megabytes);
@@ -220,4 +220,4 @@ void AddPrepareCommand(CLI::App& node, CommandContext& context) {
       "  CORE_GRAPEVINE_SHAREDDATAFOLDER=true grapevine node prepare");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

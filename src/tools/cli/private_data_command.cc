@@ -14,7 +14,7 @@
 #include "client/printable.h"
 #include "admin/admin_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -243,4 +243,4 @@ void AddPrivateDataCommand(CLI::App& app, CommandContext& context) {
   AddAcceptLossCommand(*data, context);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "client/printable.h"
 #include "admin/admin_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -94,4 +94,4 @@ void AddRelayCommand(CLI::App& app, CommandContext& context) {
       "  grapevine relay check -c mychannel --ca-file /etc/hyperledger/fabric/relay-ca.pem");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
-SeedSweep::SeedSweep(ScenarioOf scenario_of, Seeds seeds, std::size_t jobs, view::Record* record)
+SeedSweep::SeedSweep(ScenarioOf scenario_of, Seeds seeds, std::size_t jobs, webui::Record* record)
     : scenario_of_(std::move(scenario_of)), seeds_(seeds), record_(record), outcomes_(seeds.last - seeds.first + 1) {
   for (scenario::Outcome& outcome : outcomes_) outcome.interrupted = true;  // until it has run
   for (std::size_t i = 0; i < std::min(jobs, outcomes_.size()); ++i) threads_.emplace_back([this] { Work(); });
@@ -30,4 +30,4 @@ std::vector<scenario::Outcome> SeedSweep::Take() {
   return std::move(outcomes_);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

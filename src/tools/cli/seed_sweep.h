@@ -10,7 +10,7 @@
 
 #include "scenario/run.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Begins when it is made. All methods from one thread.
 class SeedSweep {
@@ -24,7 +24,7 @@ class SeedSweep {
   using ScenarioOf = std::function<scenario::Scenario(std::uint64_t seed)>;
 
   // `record`: of the first seed, must outlive it; null: nobody wants it.
-  SeedSweep(ScenarioOf scenario_of, Seeds seeds, std::size_t jobs, view::Record* record = nullptr);
+  SeedSweep(ScenarioOf scenario_of, Seeds seeds, std::size_t jobs, webui::Record* record = nullptr);
   ~SeedSweep() { Stop(); }
   SeedSweep(const SeedSweep&) = delete;
   SeedSweep& operator=(const SeedSweep&) = delete;
@@ -42,7 +42,7 @@ class SeedSweep {
 
   ScenarioOf scenario_of_;
   Seeds seeds_;
-  view::Record* record_;
+  webui::Record* record_;
   std::vector<scenario::Outcome> outcomes_;  // each touched by the thread that has taken its place in the row
   std::atomic<std::size_t> next_ = 0;
   std::atomic<std::size_t> done_ = 0;
@@ -51,4 +51,4 @@ class SeedSweep {
   std::vector<std::jthread> threads_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

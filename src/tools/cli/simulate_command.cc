@@ -28,7 +28,7 @@
 #include "scenario/swarm.h"
 #include "webui/page.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using base::ErrorCode;
@@ -142,7 +142,7 @@ class Simulation {
     const auto scenario_of = [&](std::uint64_t seed) {
       return is_swarm && seed != seeds.first ? Read(text_of(seed)).value() : first;
     };
-    view::Record record = NewRecord(seeds.first);
+    webui::Record record = NewRecord(seeds.first);
     SimulateReport report{.scenario = first, .outcomes = Sweep(scenario_of, seeds, record)};
     report.has_many_networks = is_swarm && seeds.last > seeds.first;
     std::erase_if(report.outcomes, [](const auto& outcome) { return outcome.interrupted; });
@@ -169,7 +169,7 @@ class Simulation {
       (void)scenario::Run(report.scenario, failed->seed, {.record = &record});
     }
     record.SetVerdict(report.verdict.sentences, report.verdict.notes);
-    return WriteReport(options_.report, options_.report.ends_with(".json") ? record.ToJson() : view::PageWith(record));
+    return WriteReport(options_.report, options_.report.ends_with(".json") ? record.ToJson() : webui::PageWith(record));
   }
 
  private:
@@ -178,8 +178,8 @@ class Simulation {
     return interrupted_;
   }
 
-  view::Record NewRecord(std::uint64_t seed) const {
-    return view::Record({.title = options_.scenario, .seed = seed, .version = context_.version});
+  webui::Record NewRecord(std::uint64_t seed) const {
+    return webui::Record({.title = options_.scenario, .seed = seed, .version = context_.version});
   }
 
   // Reads the scenario and adds the events given on the command line.
@@ -192,7 +192,7 @@ class Simulation {
   }
 
   std::vector<scenario::Outcome> Sweep(const SeedSweep::ScenarioOf& scenario_of, SeedSweep::Seeds seeds,
-                                       view::Record& record) {
+                                       webui::Record& record) {
     constexpr base::Duration kPause = std::chrono::milliseconds(20);
     const std::uint64_t count = seeds.last - seeds.first + 1;
     SeedSweep sweep(scenario_of, seeds, options_.jobs, options_.report.empty() ? nullptr : &record);
@@ -289,4 +289,4 @@ void AddSimulateCommand(CLI::App& app, CommandContext& context) {
       "  grapevine simulate leader-dies --print > mine.yaml && grapevine simulate mine.yaml");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "scenario/figures.h"
 #include "scenario/settings.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
@@ -263,4 +263,4 @@ json SituationsToJson(const std::vector<scenario::ComparedSituation>& situations
   return {{"simulated", true}, {"seed", seed}, {"figures", figures}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "scenario/summary.h"
 #include "scenario/verdict.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct SimulateReport {
   scenario::Scenario scenario;
@@ -30,4 +30,4 @@ nlohmann::json ToJson(const SimulateReport& report);
 void PrintComparison(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed, std::ostream& out);
 nlohmann::json SituationsToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

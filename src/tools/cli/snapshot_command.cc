@@ -9,7 +9,7 @@
 #include "client/printable.h"
 #include "admin/admin_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -53,4 +53,4 @@ void AddSnapshotCommand(CLI::App& app, CommandContext& context) {
       "  grapevine snapshot -c mychannel --out /backup/mychannel-today --json");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

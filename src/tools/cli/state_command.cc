@@ -22,7 +22,7 @@
 #include "dev/running_networks.h"
 #include "admin/admin_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -336,4 +336,4 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
   AddStateLoad(*state, context);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -3,7 +3,7 @@
 
 #include "cli/command_context.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct ClientArguments;
 
@@ -40,4 +40,4 @@ void AddImportCommand(CLI::App& node, CommandContext& context);
 void AddPrepareCommand(CLI::App& node, CommandContext& context);
 void AddOfflineCommands(CLI::App& node, CommandContext& context);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "admin/admin_protocol.h"
 #include "client/decoding/transaction_lines.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -255,4 +255,4 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
       "  grapevine channel tail -c mychannel --resume mychannel.position >> mychannel.jsonl");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

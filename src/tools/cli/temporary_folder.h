@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Removed with everything in it.
 class TemporaryFolder {
@@ -39,4 +39,4 @@ class TemporaryFolder {
   std::string path_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

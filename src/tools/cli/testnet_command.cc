@@ -21,7 +21,7 @@
 #include "testnet/channel_config.h"
 #include "testnet/network.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -276,4 +276,4 @@ void AddTestnetCommand(CLI::App& app, CommandContext& context) {
   testnet->callback([&context, shared] { context.status = RunTestnet(*shared, context.out, context.err); });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct TestnetOptions {
   std::string folder;  // is created; must not hold a network yet
@@ -38,4 +38,4 @@ base::Result<void> MakeTestnet(const TestnetOptions& options);
 // Calls MakeTestnet and reports the result. Returns the exit status: 0, or 1 after a message on `err`.
 int RunTestnet(const TestnetOptions& options, std::ostream& out, std::ostream& err);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

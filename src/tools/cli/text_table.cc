@@ -7,7 +7,7 @@
 
 #include "client/printable.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 void PrintRows(const TextTable& table, std::ostream& out) {
   std::vector<std::size_t> widths(table.front().size());
@@ -22,4 +22,4 @@ void PrintRows(const TextTable& table, std::ostream& out) {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -17,7 +17,7 @@
 #include "admin/admin_protocol.h"
 #include "client/decoding/transaction_decoder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -193,4 +193,4 @@ void AddTransactionCommand(CLI::App& app, CommandContext& context) {
       "  grapevine tx 8e3dd2ea9ff3da70862a52621f7c1dc81c2b184cb886a324a3f430ec11efd3f2 -c mychannel --json");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

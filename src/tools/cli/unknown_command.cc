@@ -11,7 +11,7 @@
 #include "client/printable.h"
 #include "scenario/machines.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 // These words belong to `grapevine peer lifecycle chaincode`.
@@ -97,4 +97,4 @@ std::string DescribeUnknownCommand(const CLI::App& app, const std::vector<std::s
   return DescribeFabricCall(typed, arguments);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

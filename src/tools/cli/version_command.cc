@@ -7,7 +7,7 @@
 #include "cli/command_line.h"
 #include "cli/subcommands.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 void AddVersionCommand(CLI::App& app, CommandContext& context) {
   CLI::App* version = app.add_subcommand("version", "Show the version of this program");
@@ -26,4 +26,4 @@ void AddVersionCommand(CLI::App& app, CommandContext& context) {
   version->footer("Example:\n  grapevine version --json");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

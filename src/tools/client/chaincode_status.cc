@@ -10,7 +10,7 @@
 #include "client/printable.h"
 #include "peer/collection.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -193,4 +193,4 @@ void PrintChaincodeStatus(const json& status, std::ostream& out) {
   for (const std::string& package : unused) fmt::print(out, "  {}\n", Printable(package));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

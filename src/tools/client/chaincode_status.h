@@ -7,7 +7,7 @@
 
 #include "client/lifecycle_client.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns {"sequence", "version", "policy", "collections": [names], "collectionDetails"}.
 nlohmann::json DescribeTerms(const ChaincodeTerms& terms);
@@ -22,4 +22,4 @@ base::Result<nlohmann::json> DescribeChaincodeStatus(PeerClient& peer, const std
 
 void PrintChaincodeStatus(const nlohmann::json& status, std::ostream& out);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

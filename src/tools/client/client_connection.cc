@@ -7,7 +7,7 @@
 #include "encoding/decode.h"
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -67,4 +67,4 @@ Result<base::UnaryResult> ClientConnection::Call(const char* method, std::string
       limit, "the peer's answer");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

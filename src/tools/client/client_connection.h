@@ -11,7 +11,7 @@
 #include "client/waiter.h"
 #include "rpc/client.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct DialSettings {
   std::string address;  // host:port, or another form of grpc_target.h
@@ -55,4 +55,4 @@ class ClientConnection {
   std::unique_ptr<base::Connection> connection_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

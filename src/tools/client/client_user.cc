@@ -6,7 +6,7 @@
 #include "peer/proposal.pb.h"
 #include "testnet/transactions.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -78,4 +78,4 @@ Result<std::string> ClientUser::MakeEnvelope(common::HeaderType type, const std:
   return SignEnvelope(std::move(envelope));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -14,7 +14,7 @@
 #include "msp/msp_folder.h"
 #include "peer/endorser.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct ChaincodeRequest {
   std::string channel;  // empty: the request is about the peer itself
@@ -55,4 +55,4 @@ class ClientUser {
   crypto::HashAlgorithm hash_ = crypto::HashAlgorithm::kSha256;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -18,7 +18,7 @@
 #include "encoding/json_error.h"
 #include "peer/collection.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -168,4 +168,4 @@ Result<std::string> ParseCollections(std::string text, std::set<std::string>* wi
   return package.SerializeAsString();
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

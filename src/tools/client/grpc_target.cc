@@ -7,7 +7,7 @@
 
 #include "base/ascii.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 std::string WithDefaultPort(std::string_view host) {
@@ -46,4 +46,4 @@ std::string HostOfOverride(std::string_view name) {
   return std::string(std::ranges::count(name, ':') == 1 ? name.substr(0, name.find(':')) : name);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 #include "client/policy_text.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -153,4 +153,4 @@ Result<void> LifecycleClient::Commit(const ChaincodeTerms& terms, std::vector<st
   return Submit("CommitChaincodeDefinition", terms.SerializeAsString(), std::move(endorsers));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "client/peer_client.h"
 #include "peer/lifecycle/lifecycle.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // What organisations agree upon: name, sequence, version, policy and collections.
 using ChaincodeTerms = ::lifecycle::CheckCommitReadinessArgs;
@@ -90,4 +90,4 @@ class LifecycleClient {
   const std::string channel_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

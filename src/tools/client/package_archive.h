@@ -8,7 +8,7 @@
 
 #include "launching/docker/tar_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using PackedFiles = std::map<std::string, std::string>;  // content by path; a path that ends with a slash is a folder
 
@@ -19,4 +19,4 @@ inline base::Result<std::string> PackArchive(const PackedFiles& files, int owner
   return runtime::WriteTar(std::move(entries), /*is_gzipped=*/true, owner);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -18,7 +18,7 @@
 #include "testnet/certificate.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -283,4 +283,4 @@ Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
       .id = submitted.id, .block = status->block_number(), .code = status->result(), .result = submitted.result};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "client/client_user.h"
 #include "config/configuration.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Where the peer is, and which user calls it. The comments name the variables of Fabric's command line.
 struct ClientProfile {
@@ -115,4 +115,4 @@ class PeerClient {
   std::string last_endorser_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

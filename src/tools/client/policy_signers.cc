@@ -7,7 +7,7 @@
 
 #include "msp/msp_principal.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -100,4 +100,4 @@ bool CanSatisfyAlone(const HasSigner& individual, const common::ConfigGroup& cha
   return CanSatisfyWith([](const common::MSPPrincipal&) { return false; }, channel, path, {individual});
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "common/configtx.pb.h"
 #include "common/policies.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 std::string MspIdOfPrincipal(const common::MSPPrincipal& principal);
 // Returns the MSP ids that the policy's principals name.
@@ -29,4 +29,4 @@ bool CanSatisfyWith(const HasSigner& has_signer, const common::ConfigGroup& chan
 // Tells whether one signature satisfies the policy, as that of a request or of a block of Raft must.
 bool CanSatisfyAlone(const HasSigner& individual, const common::ConfigGroup& channel, const std::string& path);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

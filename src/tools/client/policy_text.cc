@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "msp/msp_principal.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Result;
@@ -207,4 +207,4 @@ Result<common::SignaturePolicyEnvelope> ParsePolicyText(std::string_view text) {
 
 std::string PolicyText(const common::SignaturePolicyEnvelope& policy) { return RuleText(policy.rule(), policy); }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

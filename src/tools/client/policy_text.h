@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "common/policies.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Gates may be nested this deep.
 inline constexpr std::size_t kMaxPolicyDepth = 32;
@@ -24,4 +24,4 @@ inline constexpr char kUnknownPrincipal[] = "'?'";
 // as kUnknownPrincipal.
 std::string PolicyText(const common::SignaturePolicyEnvelope& policy);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "base/characters.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 
@@ -99,4 +99,4 @@ std::string CompactJson(const nlohmann::json& value) {
   return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

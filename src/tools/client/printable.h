@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // UTF-8 without other control characters than tabs and line feeds.
 bool IsText(base::ByteView bytes);
@@ -31,4 +31,4 @@ std::string CompactJson(const nlohmann::json& value);
 // Returns a JSON text with a member in each line. Precondition: its texts are UTF-8, as in answers of a node.
 std::string IndentedJson(const nlohmann::json& value);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "os/read_file.h"
 #include "runtime/peer_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -91,4 +91,4 @@ Result<DialSettings> DialSettingsOf(const ClientProfile& profile) {
   return settings;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

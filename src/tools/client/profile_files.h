@@ -3,9 +3,9 @@
 
 #include "client/peer_client.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 base::Result<ClientUser> LoadUserOf(const ClientProfile& profile, base::WallTime now);
 base::Result<DialSettings> DialSettingsOf(const ClientProfile& profile);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

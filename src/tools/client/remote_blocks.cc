@@ -12,7 +12,7 @@
 #include "peer/events.pb.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -270,4 +270,4 @@ std::uint64_t FirstBlockInRefusal(const base::Error& error) {
   return first;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "client/peer_client.h"
 #include "ledger/block.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct RemoteChainInfo {
   std::uint64_t height = 0;
@@ -79,4 +79,4 @@ base::Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer);
 // Returns the first block that a peer names when `qscc` refuses an earlier one, or 0 for any other error.
 std::uint64_t FirstBlockInRefusal(const base::Error& error);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "peer/events.pb.h"
 #include "state/json_object.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -182,4 +182,4 @@ std::string BytesOfEntry(const json& entry) {
   return entry.value("value", base::DecodeBase64(entry.value("valueBase64", "")).value_or(""));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,10 +9,10 @@
 #include "client/remote_blocks.h"
 #include "committer/state_view.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Serves one request, on the thread of `peer`, which must outlive it. Calls block, and fail as those of PeerClient.
-class RemoteLedger final : public follower::JudgedState {
+class RemoteLedger final : public committer::StateView {
  public:
   enum class Wanted : std::uint8_t { kAll, kEvents, kInvalid };
 
@@ -49,7 +49,7 @@ class RemoteLedger final : public follower::JudgedState {
   base::Result<validation::KeyHistory> ReadHistory(base::ByteView chaincode, base::ByteView key) const override;
 
   // A peer offers none of these to its clients, so they fail with kInvalid.
-  base::Result<std::shared_ptr<const JudgedState>> Freeze() const override { return NotOffered("a frozen state"); }
+  base::Result<std::shared_ptr<const StateView>> Freeze() const override { return NotOffered("a frozen state"); }
   base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t) const override {
     return NotOffered("the expiry of keys");
   }
@@ -89,4 +89,4 @@ base::Result<void> AskState(PeerClient& peer, const std::string& channel, std::v
 // Returns the bytes of the member "value" or "valueBase64". It throws if that is not a text.
 std::string BytesOfEntry(const nlohmann::json& entry);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "client/user_files.h"
 #include "encoding/decode.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -182,4 +182,4 @@ Result<ChaincodeSource> CollectNodeSource(const std::string& folder) { return Co
 
 Result<ChaincodeSource> CollectJavaSource(const std::string& folder) { return CollectFolder(JavaLayout(folder)); }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 
 #include "client/package_archive.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr int kCodeOwner = 500;  // the user that builds in Fabric's images
 
@@ -59,4 +59,4 @@ void AddFolderEntries(PackedFiles& files);
 base::Result<ChaincodeSource> CollectNodeSource(const std::string& folder);
 base::Result<ChaincodeSource> CollectJavaSource(const std::string& folder);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 #include "base/utc_time.h"
 #include "ca/times.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 base::Result<TransactionTime> ParseTransactionTime(std::string_view text, std::chrono::sys_seconds now) {
   const auto whole = ca::ParseTimeFilter(text, now);
@@ -25,4 +25,4 @@ base::Result<TransactionTime> ParseTransactionTime(std::string_view text, std::c
   return time;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

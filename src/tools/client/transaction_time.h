@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A transaction's timestamp reaches years that base::WallTime cannot hold.
 using TransactionTime = std::chrono::sys_time<std::chrono::microseconds>;
@@ -15,4 +15,4 @@ using TransactionTime = std::chrono::sys_time<std::chrono::microseconds>;
 // kInvalid for any other text, and outside the years 1 to 9999.
 base::Result<TransactionTime> ParseTransactionTime(std::string_view text, std::chrono::sys_seconds now);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 
 #include "client/printable.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 // The advice has an id twice and a channel's name, which is at most 249 bytes long.
@@ -61,4 +61,4 @@ InterruptNotice::~InterruptNotice() {
   for (const int number : caught_) std::signal(number, SIG_DFL);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Both return a sentence that says that the outcome is unknown, with the command that looks it up.
 std::string UnknownTransactionAdvice(std::string_view channel, std::string_view id);
@@ -30,4 +30,4 @@ class InterruptNotice {
   std::vector<int> caught_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

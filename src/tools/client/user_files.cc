@@ -11,7 +11,7 @@
 #include "base/ascii.h"
 #include "base/handle.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 std::unexpected<base::Error> UserFileError(const char* action, const std::string& path, int cause = errno) {
@@ -54,4 +54,4 @@ base::Result<void> WriteUserFile(const std::string& path, std::string_view conte
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

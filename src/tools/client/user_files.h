@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A protobuf message cannot be longer.
 inline constexpr std::size_t kMaxUserFileBytes = (std::size_t{2} << 30) - 1;
@@ -19,4 +19,4 @@ base::Result<std::string> ReadUserFile(const std::string& path);
 // Writes in place, so that links, owners and mounts stay; a full disk leaves the old content. A new file gets `mode`.
 base::Result<void> WriteUserFile(const std::string& path, std::string_view content, mode_t mode);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

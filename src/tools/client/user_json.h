@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Deeper values are left out: no input has a meaning there, and copying them would overflow the stack.
 inline constexpr int kMaxUserJsonDepth = 16;
@@ -15,4 +15,4 @@ inline nlohmann::ordered_json ParseUserJson(const std::string& text) {
       text, [](int depth, auto /*event*/, const auto& /*value*/) { return depth <= kMaxUserJsonDepth; });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

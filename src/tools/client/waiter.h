@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "os/event_loop.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Runs the loop while its caller waits. It must not be used inside an event of that loop.
 class Waiter {
@@ -51,4 +51,4 @@ class Waiter {
   bool is_interrupted_ = false;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

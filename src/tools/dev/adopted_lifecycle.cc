@@ -4,7 +4,7 @@
 #include "endorsement/definition_queries.h"
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -66,4 +66,4 @@ Result<void> AdoptedLifecycle::Define(const ChaincodeTerms& terms, const std::st
   return chaincode::WriteDefinition(PublicKeys(), commit, name, *definition);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

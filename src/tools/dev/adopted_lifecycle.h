@@ -13,7 +13,7 @@
 #include "msp/channel_config.h"
 #include "state/snapshot_part.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Give it the real channel's public keys by Take, and then call Define. It is a value in memory, for one thread.
 class AdoptedLifecycle {
@@ -48,4 +48,4 @@ class AdoptedLifecycle {
   std::vector<state::CollectionPackage> collections_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

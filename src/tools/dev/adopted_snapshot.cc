@@ -17,13 +17,13 @@
 #include "validation/chaincode_definitions.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
 using base::Result;
-using follower::SnapshotInfo;
-using follower::SnapshotSource;
+using committer::SnapshotInfo;
+using committer::SnapshotSource;
 
 namespace {
 
@@ -60,20 +60,20 @@ struct SnapshotRewriter {
     return true;
   }
 
-  Result<void> CopyState(const std::string& pair, const follower::VisitValue& visit) const {
+  Result<void> CopyState(const std::string& pair, const committer::VisitValue& visit) const {
     GRAPEVINE_ASSIGN(const auto& had_pair, RemovePair(pair));
-    return had_pair ? follower::ReadSnapshotState(original, pair, visit) : Result<void>();
+    return had_pair ? committer::ReadSnapshotState(original, pair, visit) : Result<void>();
   }
 
   Result<void> RewritePublicState(const std::string& configuration, const OwnSetup& own,
                                   AdoptedLifecycle& lifecycle) const {
-    follower::StatePairWriter writer(*copy.files, copy.folder, follower::kPublicStatePair, /*as_text=*/false);
+    committer::StatePairWriter writer(*copy.files, copy.folder, committer::kPublicStatePair, /*as_text=*/false);
     const auto add = [&](const std::string& name_space, ByteView key, state::StoredValue value) {
       if (name_space.empty() && key == state::kConfigurationKey)
         value = {.version = {info.last_block, 0}, .value = configuration, .metadata = {}};
       return lifecycle.Take(name_space, key, value) ? Result<void>() : writer.Add(name_space, key, value);
     };
-    Result<void> done = CopyState(follower::kPublicStatePair, add);
+    Result<void> done = CopyState(committer::kPublicStatePair, add);
     if (done) done = own.define(lifecycle);
     for (const auto& [key, value] : lifecycle.keys()) {
       if (done) done = writer.Add(validation::kLifecycleNamespace, key, value);
@@ -82,12 +82,12 @@ struct SnapshotRewriter {
   }
 
   Result<void> RewriteHashedState(const OwnSetup& own, const AdoptedLifecycle& lifecycle) const {
-    follower::StatePairWriter writer(*copy.files, copy.folder, follower::kHashedStatePair, /*as_text=*/false);
+    committer::StatePairWriter writer(*copy.files, copy.folder, committer::kHashedStatePair, /*as_text=*/false);
     const std::string of_lifecycle = state::HashedNamespace(validation::kLifecycleNamespace, "");
     const auto add = [&](const std::string& name_space, ByteView key, const state::StoredValue& value) {
       return name_space.starts_with(of_lifecycle) ? Result<void>() : writer.Add(name_space, key, value);
     };
-    Result<void> done = CopyState(follower::kHashedStatePair, add);
+    Result<void> done = CopyState(committer::kHashedStatePair, add);
     for (const std::string& organization : own.approvers) {
       for (const auto& [key, value] : lifecycle.approvals()) {
         if (!done) return done;
@@ -100,12 +100,12 @@ struct SnapshotRewriter {
 
   // A peer takes the later of two entries with the same key.
   Result<void> AddCollections(const std::vector<state::CollectionPackage>& packages) const {
-    GRAPEVINE_ASSIGN(const auto& had_pair, RemovePair(follower::kCollectionsPair));
-    follower::SnapshotPairWriter writer(*copy.files, copy.folder, follower::kCollectionsPair);
+    GRAPEVINE_ASSIGN(const auto& had_pair, RemovePair(committer::kCollectionsPair));
+    committer::SnapshotPairWriter writer(*copy.files, copy.folder, committer::kCollectionsPair);
     Result<void> done =
-        had_pair ? CopyItems(std::string(follower::kCollectionsPair) + ".data", writer) : Result<void>();
+        had_pair ? CopyItems(std::string(committer::kCollectionsPair) + ".data", writer) : Result<void>();
     for (const state::CollectionPackage& package : packages) {
-      if (done) done = writer.Add(follower::SnapshotCollectionsKey(package));
+      if (done) done = writer.Add(committer::SnapshotCollectionsKey(package));
       if (done) done = writer.Add(package.content);
     }
     std::string count;
@@ -113,8 +113,8 @@ struct SnapshotRewriter {
     return done ? writer.Finish(count, info.files) : done;
   }
 
-  Result<void> CopyItems(const std::string& name, follower::SnapshotPairWriter& writer) const {
-    GRAPEVINE_ASSIGN(auto&& items, follower::SnapshotFileReader::Open(original, name));
+  Result<void> CopyItems(const std::string& name, committer::SnapshotPairWriter& writer) const {
+    GRAPEVINE_ASSIGN(auto&& items, committer::SnapshotFileReader::Open(original, name));
     for (auto more = items.HasMore(); !more || *more; more = items.HasMore()) {
       GRAPEVINE_ASSIGN(const auto& item, more ? items.ReadBytes() : std::unexpected(more.error()));
       GRAPEVINE_TRY(writer.Add(item));
@@ -137,28 +137,28 @@ Result<DevPlan> PlanForRealChannel(const msp::ChannelConfig& config) {
 
 Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& folder) {
   const SnapshotSource snapshot{.files = &files, .folder = folder};
-  const auto info = follower::ReadSnapshotInfo(snapshot);
+  const auto info = committer::ReadSnapshotInfo(snapshot);
   if (!info && info.error().code == ErrorCode::kNotFound) {
     return base::Fail(
         ErrorCode::kNotFound,
         "--state: '{}' has no {}: name a folder as `peer snapshot submitrequest` and `grapevine snapshot` "
         "make it, such as snapshots/completed/CHANNEL/BLOCK",
-        folder, follower::kSignableFile);
+        folder, committer::kSignableFile);
   }
   if (!info) return base::Wrap(info.error(), "--state");
-  const auto config = follower::ReadSnapshotConfig(snapshot, info->channel);
+  const auto config = committer::ReadSnapshotConfig(snapshot, info->channel);
   if (!config) return base::Wrap(config.error(), "--state");
   auto plan = PlanForRealChannel(**config);
   if (!plan) return base::Wrap(plan.error(), "--state");
   plan->has_couchdb_rules = info->database == state::StateDatabase::kCouchDb;
-  plan->snapshot_hash = follower::SnapshotHash(*info);
+  plan->snapshot_hash = committer::SnapshotHash(*info);
   return plan;
 }
 
 Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::string& from, const std::string& to,
                                       const OwnSetup& own) {
   const SnapshotSource original{.files = &files, .folder = from};
-  auto info = follower::ReadSnapshotInfo(original);
+  auto info = committer::ReadSnapshotInfo(original);
   GRAPEVINE_ASSIGN(auto&& config, info ? msp::ChannelConfig::FromBlock(own.genesis) : std::unexpected(info.error()));
   const common::Block block = ReplacingBlock(own.genesis, *info);
   common::Envelope envelope;
@@ -170,18 +170,18 @@ Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::string
   AdoptedLifecycle lifecycle(std::move(config), {adopted.number, 0});
   const SnapshotRewriter rewriter{.original = original, .copy = {.files = &files, .folder = to}, .info = *info};
   Result<void> done = files.MakeFolder(to);
-  if (done) done = follower::CopySnapshot(original, *info, files, to, {});
+  if (done) done = committer::CopySnapshot(original, *info, files, to, {});
   if (done) done = rewriter.RewritePublicState(payload.data(), own, lifecycle);
   if (done) done = rewriter.RewriteHashedState(own, lifecycle);
   if (done) done = rewriter.AddCollections(lifecycle.collections());
   info->channel = own.channel;
   info->last_block_hash = msp::ParseBlock(adopted.block)->header.Hash().ToString();
-  if (done) done = PutFile(to + "/" + follower::kSignableFile, follower::SignableText(*info));
-  if (done) done = PutFile(to + "/" + follower::kAdditionalFile, follower::AdditionalText(*info));
+  if (done) done = PutFile(to + "/" + committer::kSignableFile, committer::SignableText(*info));
+  if (done) done = PutFile(to + "/" + committer::kAdditionalFile, committer::AdditionalText(*info));
   if (!done) return base::Wrap(done.error(), "the real channel's state");
   wire::FieldWriter approvals;
   for (const auto& [key, value] : lifecycle.approvals())
-    approvals.Element(privatedata::kWritesField, wire::FieldWriter().Bytes(1, key).Bytes(3, value).Take());
+    approvals.Element(privatestore::kWritesField, wire::FieldWriter().Bytes(1, key).Bytes(3, value).Take());
   adopted.approvals = approvals.Take();
   return adopted;
 }
@@ -189,11 +189,11 @@ Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::string
 Result<void> ImportApprovals(const AdoptedSnapshot& adopted, const std::string& organization,
                              const std::string& channel, base::KeyValueIndex& store) {
   if (adopted.approvals.empty()) return {};
-  const privatedata::SetPlace place{adopted.number, 0, std::string(validation::kLifecycleNamespace),
+  const privatestore::SetPlace place{adopted.number, 0, std::string(validation::kLifecycleNamespace),
                                     ImplicitCollectionOf(organization)};
   base::IndexBatch batch;
-  privatedata::ImportedSets(store, channel).Add(place, adopted.approvals, batch);
+  privatestore::ImportedSets(store, channel).Add(place, adopted.approvals, batch);
   return store.Write(batch, /*sync=*/true);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "dev/dev_plan.h"
 #include "msp/channel_config.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns the test network's plan with the name and the MSP ids of a real channel.
 base::Result<DevPlan> PlanForRealChannel(const msp::ChannelConfig& config);
@@ -44,4 +44,4 @@ base::Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::
 base::Result<void> ImportApprovals(const AdoptedSnapshot& adopted, const std::string& organization,
                                    const std::string& channel, base::KeyValueIndex& store);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 
 #include "base/access_table.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 constexpr unsigned kMaxAuthorityConnections = 256;           // Further ones wait.
@@ -59,4 +59,4 @@ base::Result<void> AuthorityServer::Start(Listener& listener) {
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 
 #include "http/http_server.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The port listens from the start, but TLS and HTTP are set up when the first client comes: most networks never have
 // one, and should not start later for it. The server belongs to the loop's executor.
@@ -42,4 +42,4 @@ class AuthorityServer {
   std::list<Listener> listeners_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

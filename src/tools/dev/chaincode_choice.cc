@@ -16,7 +16,7 @@
 #include "project/yaml_tree.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -204,4 +204,4 @@ Result<void> ChooseChaincodes(const ChaincodeArguments& arguments, DevPlan& plan
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 
 #include "dev/dev_plan.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr char kChaincodeNameRule[] =
     "is not a name of a chaincode, which has letters, digits, and single - or _ between them";
@@ -45,4 +45,4 @@ inline std::string OwnCollectionsFile(const DevDefinition& chaincode) {
 // Returns the serialised protos.CollectionConfigPackage of a file. Errors name the file.
 base::Result<std::string> ReadCollectionsFile(const std::string& path);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "project/texts.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::ordered_json;
 
@@ -212,4 +212,4 @@ DevFiles ConnectionProfiles(const DevLayout& layout, const DevPlan& plan, const 
   return files;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 #include "dev/dev_files.h"
 #include "dev/dev_keys.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns the test network's kind of profile for each organisation with peers, and Fablo's kind where the plan asks for
 // it. Pure function.
@@ -14,4 +14,4 @@ DevFiles ConnectionProfiles(const DevLayout& layout, const DevPlan& plan, const 
 // changed. It blocks on the disk, and the keys must have been written. An error names the file and the line.
 base::Result<void> RenewProfiles(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys, std::ostream& out);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "base/ascii.h"
 #include "dev/dev_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -79,4 +79,4 @@ base::Result<void> CollectCoverage(const DevLayout& layout) {
                     "the coverage is incomplete, because a chaincode does not end on SIGTERM");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

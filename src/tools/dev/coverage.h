@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "dev/dev_layout.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // This variable names the folder to the builder.
 inline constexpr char kCoverageVariable[] = "GRAPEVINE_COVERAGE";
@@ -21,4 +21,4 @@ base::Result<void> RequestCoverage(const std::string& folder);
 // process does not end.
 base::Result<void> CollectCoverage(const DevLayout& layout);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

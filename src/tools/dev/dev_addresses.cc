@@ -10,7 +10,7 @@
 #include "client/printable.h"
 #include "rpc/socket.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -70,4 +70,4 @@ void DialNodesLocally(const DevPlan& plan, const DevKeys& keys, runtime::RealPee
   };
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 #include "dev/dev_keys.h"
 #include "runtime/real_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr std::size_t kMaxDevHosts = 100;
 
@@ -18,4 +18,4 @@ base::Result<void> ChooseAddresses(const std::string& listen, const std::vector<
 // wraps the hooks node_config and services_config, which must be set. `plan` and `keys` must outlive the peer.
 void DialNodesLocally(const DevPlan& plan, const DevKeys& keys, runtime::RealPeerHooks& hooks);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

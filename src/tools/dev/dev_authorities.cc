@@ -12,7 +12,7 @@
 #include "endorsement/proposal_log.h"
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -184,4 +184,4 @@ void DevAuthorities::Report(const DevOrganization& organization, const std::stri
   world_.Say(fmt::format("[ca {}] {}", organization.msp_id, endorsement::ShortenForLog(line)));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "dev/authority_server.h"
 #include "dev/dev_world.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns random bytes of the operating system, for secrets.
 std::string DeviceRandomBytes(std::size_t count);
@@ -40,4 +40,4 @@ class DevAuthorities {
   std::vector<std::unique_ptr<AuthorityServer>> servers_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

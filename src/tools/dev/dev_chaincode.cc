@@ -18,7 +18,7 @@
 #include "os/read_file.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -488,4 +488,4 @@ Result<void> DevChaincode::AwaitProcesses(const DevNodes& nodes) {
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -15,7 +15,7 @@
 #include "dev/dev_nodes.h"
 #include "dev/sources/source_watch.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class AdoptedLifecycle;
 
@@ -130,4 +130,4 @@ class DevChaincode {
   std::string package_id_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 #include "project/profile_config.h"
 #include "testnet/block_maker.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -97,4 +97,4 @@ Result<std::string> MakeGenesisBlock(const project::Configtx& configtx, const De
   return testnet::GenesisBlock(channel.name, configuration->group, keys.config.not_before + std::chrono::hours(24));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

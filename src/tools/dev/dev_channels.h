@@ -8,7 +8,7 @@
 #include "dev/dev_plan.h"
 #include "project/configtx.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Gives each channel the members and peers that the plan leaves open. `configtx` is empty if the plan names none.
 // kInvalid begins with the channel's place.
@@ -19,4 +19,4 @@ base::Result<void> CompleteChannels(const project::Configtx& configtx, DevPlan& 
 base::Result<std::string> MakeGenesisBlock(const project::Configtx& configtx, const DevPlan& plan, const DevKeys& keys,
                                            const DevChannel& channel, std::set<std::string>& warnings);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "dev/ignored_keys.h"
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -265,4 +265,4 @@ std::string FullPath(const std::string& path) {
   return error ? path : full;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

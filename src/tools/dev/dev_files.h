@@ -8,7 +8,7 @@
 
 #include "dev/dev_layout.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr std::filesystem::perms kSecretFile{0600};
 inline constexpr std::size_t kMaxCopiedFiles = 100'000;
@@ -49,4 +49,4 @@ base::Result<void> LinkKeys(const DevLayout& layout, const DevPlan& plan);
 // Returns the absolute path without links, as far as it exists.
 std::string FullPath(const std::string& path);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

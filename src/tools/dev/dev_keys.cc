@@ -13,7 +13,7 @@
 #include "os/read_file.h"
 #include "project/texts.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -212,4 +212,4 @@ Result<std::vector<std::string>> WriteKeys(const DevLayout& layout, const DevPla
   return warnings;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

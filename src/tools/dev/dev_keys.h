@@ -9,7 +9,7 @@
 #include "dev/dev_layout.h"
 #include "testnet/network.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // This text ends each line about a certificate whose root the network does not know.
 inline constexpr char kOtherKeysRemedy[] =
@@ -32,4 +32,4 @@ base::Result<DevKeys> MakeKeys(const DevLayout& layout, const DevPlan& plan);
 // organisation's folder has keys or certificates that the network did not make, it writes nothing: kInvalid.
 base::Result<std::vector<std::string>> WriteKeys(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <string_view>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -101,4 +101,4 @@ DevVariables RunVariables(const DevLayout& layout, const DevPlan& plan) {
   return variables;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

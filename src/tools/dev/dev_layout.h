@@ -11,7 +11,7 @@
 #include "client/peer_client.h"
 #include "dev/dev_plan.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct DevLayout {
   std::string root;         // an absolute path without links
@@ -65,4 +65,4 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
 // has no peer in any chaincode's channel.
 DevVariables RunVariables(const DevLayout& layout, const DevPlan& plan);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

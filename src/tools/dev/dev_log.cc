@@ -8,7 +8,7 @@
 #include "base/log_event.h"
 #include "dev/calls/remedies.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -49,4 +49,4 @@ void DevLog::WriteWithFields(base::LogLevel level, std::string_view logger, std:
   listener_.warned(remedy.empty() ? std::string(line) : fmt::format("{}; {}", line, remedy));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 
 #include "operations/log_output.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Writes all lines to a file, and passes on what a developer wants to see in the terminal. One executor.
 class DevLog final : public base::LogSink {
@@ -38,4 +38,4 @@ class DevLog final : public base::LogSink {
   const Listener listener_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

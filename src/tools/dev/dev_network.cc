@@ -15,7 +15,7 @@
 #include "os/processors.h"
 #include "os/remove_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -268,7 +268,7 @@ void DevNetwork::StartTickers() {
     const std::vector<std::size_t> peers = nodes_->PeersIn(channel.name);
     if (peers.empty()) continue;
     tickers_.emplace_back(
-        [this, peer = peers.front(), name = channel.name] { return nodes_->FindFollower(peer, name); }, channel.name,
+        [this, peer = peers.front(), name = channel.name] { return nodes_->FindCommitter(peer, name); }, channel.name,
         nodes_->calls(), world_.terminal, options_.shown, setup_.plan.channels.size() > 1 ? channel.name + "  " : "");
   }
 }
@@ -352,4 +352,4 @@ Result<void> DevNetwork::ChangeData(bool replaces_chains, const std::function<Re
   return changed ? ready : changed;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

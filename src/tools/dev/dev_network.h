@@ -24,7 +24,7 @@
 #include "os/posix_files.h"
 #include "os/throwaway_data.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct DevNetworkOptions {
   DevWishes wishes{};
@@ -132,4 +132,4 @@ class DevNetwork {
   std::list<TransactionTicker> tickers_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

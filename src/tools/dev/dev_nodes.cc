@@ -17,7 +17,7 @@
 #include "node/channel.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -122,7 +122,7 @@ Result<void> DevNodes::StartOrderer() {
   const DevNode& node = world_.plan.orderer();
   const testnet::Organization& organization = world_.keys.organizations.at(node.msp_id);
   const testnet::Member& member = world_.keys.Of(node);
-  runtime::OrdererOptions options{.msp_id = node.msp_id,
+  standalone::OrdererOptions options{.msp_id = node.msp_id,
                                   .msp = testnet::LocalMspFolder(organization, member),
                                   .listen_address = world_.plan.Listening(node.port),
                                   .admin_listen_address = world_.plan.Listening(world_.plan.orderer_admin_port),
@@ -135,7 +135,7 @@ Result<void> DevNodes::StartOrderer() {
     options.tls_key = member.tls_key.PrivatePem();
     options.admin_client_authorities = {organization.tls_ca.certificate};
   }
-  auto orderer = runtime::Orderer::Open(HostOf(*orderer_log_), std::move(options));
+  auto orderer = standalone::Orderer::Open(HostOf(*orderer_log_), std::move(options));
   if (!orderer) return base::Wrap(orderer.error(), "{}", node.name);
   orderer_ = std::move(*orderer);
   return {};
@@ -164,7 +164,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   const bool lacks_private_values = world_.plan.fork && !world_.plan.fork->has_private_data;
   node.tap.emplace(calls_, planned.name, !options_.is_debugging, lacks_private_values).Attach(hooks);
   hooks.node_config = [this](node::NodeConfig& config) {
-    config.channel.follower.ordered_height = [this](const std::string& channel) {
+    config.channel.committer.ordered_height = [this](const std::string& channel) {
       return IsInMaintenance(channel) ? 0 : height(channel);
     };
   };
@@ -254,9 +254,9 @@ node::Channel* DevNodes::FindChannel(std::size_t index, const std::string& chann
   return peer(index).FindChannel(channel);
 }
 
-follower::Follower* DevNodes::FindFollower(std::size_t index, const std::string& channel) const {
+committer::Committer* DevNodes::FindCommitter(std::size_t index, const std::string& channel) const {
   node::Channel* const joined = FindChannel(index, channel);
-  return joined == nullptr ? nullptr : joined->follower();
+  return joined == nullptr ? nullptr : joined->committer();
 }
 
 bool DevNodes::IsInMaintenance(const std::string& channel) const {
@@ -286,15 +286,15 @@ std::vector<std::size_t> DevNodes::PeersIn(const std::string& channel) const {
 std::string DevNodes::FindTrouble(std::size_t index, const std::string& channel) const {
   const auto& stopped = peer(index).StoppedChannels();
   if (stopped.contains(channel)) return stopped.at(channel).message;
-  const follower::Follower* const follower = FindFollower(index, channel);
-  return follower != nullptr && follower->status().is_trouble() ? follower->status().reason : "";
+  const committer::Committer* const committer = FindCommitter(index, channel);
+  return committer != nullptr && committer->status().is_trouble() ? committer->status().reason : "";
 }
 
 std::string DevNodes::FindOwnObstacle(std::size_t index, const std::string& channel, bool has_chaincodes) const {
-  const follower::Follower* const follower = FindFollower(index, channel);
-  if (follower == nullptr) return "has not opened the ledger";
-  if ((follower->height() < height(channel) && !IsInMaintenance(channel)) || follower->height() == 0) {
-    return fmt::format("has committed {} of {} blocks", follower->height(), height(channel));
+  const committer::Committer* const committer = FindCommitter(index, channel);
+  if (committer == nullptr) return "has not opened the ledger";
+  if ((committer->height() < height(channel) && !IsInMaintenance(channel)) || committer->height() == 0) {
+    return fmt::format("has committed {} of {} blocks", committer->height(), height(channel));
   }
   const auto* const invocable = peer(index).FindInvocable(channel);
   if (invocable == nullptr) return "does not know the channel's chaincodes";
@@ -310,7 +310,7 @@ std::string DevNodes::FindUnmetPeer(std::size_t index, const std::vector<std::si
   if (met.size() + 1 >= peers_.size()) return {};
   for (const std::size_t other : others) {
     const DevNode& planned = world_.plan.peers[other];
-    if (other == index || std::ranges::count(met, world_.plan.Announced(planned.port), &gossip::Peer::endpoint) > 0)
+    if (other == index || std::ranges::count(met, world_.plan.Announced(planned.port), &spreading::Peer::endpoint) > 0)
       continue;
     return "has not met " + planned.name;
   }
@@ -384,12 +384,12 @@ Result<void> DevNodes::ExchangePrivateData(const std::string& channel) {
   const std::vector<std::size_t> present = PeersIn(channel);
   const std::uint64_t end = height(channel);
   const auto find_store = [&](std::size_t i) -> privatedata::PrivateData* {
-    auto* const store = FindFollower(i, channel) == nullptr ? nullptr : FindChannel(i, channel)->private_data();
+    auto* const store = FindCommitter(i, channel) == nullptr ? nullptr : FindChannel(i, channel)->private_data();
     return store != nullptr && store->health().missing() <= kMaxAwaitedSets ? store : nullptr;
   };
   const auto is_asking = [&](std::size_t i) {
     const privatedata::PrivateData* const store = find_store(i);
-    return store != nullptr && store->HasUnasked(std::min(end, FindFollower(i, channel)->height()));
+    return store != nullptr && store->HasUnasked(std::min(end, FindCommitter(i, channel)->height()));
   };
   const std::string activity = "the peers exchange private data of channel " + channel;
   const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [&] { world_.Say("Waiting: " + activity); });
@@ -482,4 +482,4 @@ Result<void> DevNodes::WhileClosed(const std::function<Result<void>()>& change, 
   return opened ? changed : opened;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -17,7 +17,7 @@
 #include "admin/hosted_peer.h"
 #include "standalone/orderer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class BuildGate;
 
@@ -74,12 +74,12 @@ class DevNodes {
   CallLog& calls() { return calls_; }
   const CallLog& calls() const { return calls_; }
   // Returns null while the ledgers are closed.
-  runtime::Orderer* orderer() const { return orderer_.get(); }
+  standalone::Orderer* orderer() const { return orderer_.get(); }
   runtime::RealPeer& peer(std::size_t index) const { return peers_[index]->hosted->peer(); }
   // Returns the plan's peers of a channel, without those that have left it or whose organisation was removed from it.
   std::vector<std::size_t> PeersIn(const std::string& channel) const;
   // Returns null while the peer is not in the channel.
-  follower::Follower* FindFollower(std::size_t index, const std::string& channel) const;
+  committer::Committer* FindCommitter(std::size_t index, const std::string& channel) const;
   std::uint64_t height(const std::string& channel) const { return orderer_ ? orderer_->height(channel) : 0; }
   // During maintenance the orderer gives peers no blocks, so nothing may wait for them to catch up.
   bool IsInMaintenance(const std::string& channel) const;
@@ -128,8 +128,8 @@ class DevNodes {
   bool is_hurried_ = false;
   bool holds_blocks_ = false;
   std::unique_ptr<DevLog> orderer_log_;
-  std::unique_ptr<runtime::Orderer> orderer_;
+  std::unique_ptr<standalone::Orderer> orderer_;
   std::vector<std::unique_ptr<DevPeer>> peers_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 #include "client/package_archive.h"
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -22,4 +22,4 @@ Result<std::string> MakeDevPackage(const std::string& label, const std::string& 
                       {"code.tar.gz", std::move(packed)}});
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

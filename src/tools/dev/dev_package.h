@@ -5,7 +5,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns a package of type grapevine-dev. It has no code, but tells builder.sh where `source` and what was built of
 // it, `output`, are; and it has the source's indexes for rich queries. Equal arguments and indexes give equal bytes, so
@@ -13,4 +13,4 @@ namespace grapevine::app {
 base::Result<std::string> MakeDevPackage(const std::string& label, const std::string& source,
                                          const std::string& output);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "project/names.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -113,4 +113,4 @@ std::string DevPlan::Page(const DevNode& peer) const {
                      peer.operations_port);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "project/enrollment.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr std::size_t kMaxDevOrganizations = 100;
 inline constexpr std::size_t kMaxDevNodes = 200;  // applies to peers and to orderers separately
@@ -187,4 +187,4 @@ inline constexpr char kDevNameRule[] = "up to 100 letters, digits, . - and _, wi
 inline constexpr char kChannelNameRule[] =
     "the name of a channel begins with a small letter, and has small letters, digits, . and -";
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include <limits>
 #include <utility>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -136,4 +136,4 @@ PortReservation::~PortReservation() {
   for (const int descriptor : sockets_) close(descriptor);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 
 #include "dev/dev_plan.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Gives the nodes `first` and the following ports, and the certificate authorities free ones. If `first` is 0, all get
 // free ones. kInvalid if the ports would pass 65535.
@@ -45,4 +45,4 @@ class PortReservation {
   std::vector<std::string> warnings_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -2,7 +2,7 @@
 // people, unless their comment says otherwise.
 #pragma once
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The request of these two is the name of a state, and the answer comes when the network is ready again.
 inline constexpr const char* kDevSave = "/grapevine.Dev/Save";
@@ -24,4 +24,4 @@ inline constexpr const char* kDevRelease = "/grapevine.Dev/Release";
 // The network may end before its empty answer has left.
 inline constexpr const char* kDevStop = "/grapevine.Dev/Stop";
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

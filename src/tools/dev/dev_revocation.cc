@@ -14,7 +14,7 @@
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -104,4 +104,4 @@ Result<std::string> RevokeDevUser(const DevWorld& world, DevAuthorities& authori
                      channels.empty() ? "" : " and in ", fmt::join(channels, ", "));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 #include "dev/dev_nodes.h"
 #include "dev/dev_users.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Uses the name and the organisation of the request, and returns a line for the developer when the peers have committed
 // the updates. It blocks while it runs the waiter's loop, and can be repeated after a failure. kNotFound: there is no
@@ -15,4 +15,4 @@ namespace grapevine::app {
 base::Result<std::string> RevokeDevUser(const DevWorld& world, DevAuthorities& authorities, DevNodes& nodes,
                                         const DevUserRequest& request);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

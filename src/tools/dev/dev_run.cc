@@ -15,7 +15,7 @@
 #include "dev/user_command.h"
 #include "os/signal_watch.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -193,4 +193,4 @@ Result<int> RunDev(DevNetworkOptions options, const DevRunOptions& run, std::ost
   return DevProcess(run, terminal).Run(std::move(options));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 
 #include "dev/dev_network.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct DevRunOptions {
   std::optional<std::string> command{};   // for the shell
@@ -20,4 +20,4 @@ struct DevRunOptions {
 // for each transaction. Nothing runs afterwards.
 base::Result<int> RunDev(DevNetworkOptions options, const DevRunOptions& run, std::ostream& terminal);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "project/yaml_tree.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -133,7 +133,7 @@ Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSet
 
 Result<void> CheckFlags(const DevWishes& wishes) {
   for (const std::string& name : wishes.channels) {
-    if (!runtime::IsChannelName(name)) return Fail(ErrorCode::kInvalid, "--channel '{}': {}", name, kChannelNameRule);
+    if (!datafolder::IsChannelName(name)) return Fail(ErrorCode::kInvalid, "--channel '{}': {}", name, kChannelNameRule);
     if (std::ranges::count(wishes.channels, name) > 1)
       return Fail(ErrorCode::kInvalid, "--channel {} is given twice", name);
   }
@@ -304,4 +304,4 @@ Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes, ForkSou
   return setup;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "dev/running_networks.h"
 #include "project/configtx.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class ForkSource;
 
@@ -65,4 +65,4 @@ struct DevSetup {
 // wishes have one, and plans it unless the folder has it already.
 base::Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes, ForkSource* fork = nullptr);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

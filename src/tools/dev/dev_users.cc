@@ -9,7 +9,7 @@
 #include "dev/dev_files.h"
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -144,4 +144,4 @@ Result<void> RenewDevUsers(const DevWorld& world, const DevOrganization& organiz
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 
 #include "dev/dev_authorities.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The texts are as the developer has typed them; empty ones were left out.
 struct DevUserRequest {
@@ -30,4 +30,4 @@ base::Result<std::string> AddDevUser(const DevWorld& world, DevAuthorities& auth
 // It blocks on the disk, and reports each user on the terminal.
 base::Result<void> RenewDevUsers(const DevWorld& world, const DevOrganization& organization);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 
 #include "client/printable.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -32,4 +32,4 @@ base::Handle NoteWhileWaiting(base::Executor& executor, std::function<void()> no
   return base::Handle([notes] { notes->timer.Reset(); });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

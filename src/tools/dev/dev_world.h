@@ -12,7 +12,7 @@
 #include "dev/dev_layout.h"
 #include "os/worker_pool.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr base::Duration kFirstWaitingNote = std::chrono::seconds(5);
 inline constexpr base::Duration kNextWaitingNote = std::chrono::seconds(30);
@@ -35,4 +35,4 @@ struct DevWorld {
 // be long says so in this way.
 base::Handle NoteWhileWaiting(base::Executor& executor, std::function<void()> note);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 #include "os/read_file.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -68,4 +68,4 @@ Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const DevDef
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

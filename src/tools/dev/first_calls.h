@@ -4,7 +4,7 @@
 #include "dev/dev_nodes.h"
 #include "dev/dev_world.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class AdoptedLifecycle;
 
@@ -17,4 +17,4 @@ base::Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const 
 base::Result<void> SkipInheritedFirstCalls(const DevWorld& world, const std::string& channel,
                                            const AdoptedLifecycle& real);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

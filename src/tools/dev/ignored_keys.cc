@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 base::Result<void> IgnoreInFolder(const DevLayout& layout, const std::string& folder,
@@ -48,4 +48,4 @@ base::Result<void> IgnoreCopiedKeys(const DevLayout& layout, DevFiles& copied) {
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 
 #include "dev/dev_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Ignores what the network writes into an organisation's folder, but no other files there.
 base::Result<void> IgnoreOrganization(const DevLayout& layout, const DevOrganization& organization);
@@ -12,4 +12,4 @@ base::Result<void> IgnoreOrganization(const DevLayout& layout, const DevOrganiza
 // Ignores the private keys among the files of a copy, and takes .gitignore files out of the copy.
 base::Result<void> IgnoreCopiedKeys(const DevLayout& layout, DevFiles& copied);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 #include "privatestore/store/imported_sets.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -13,9 +13,9 @@ using base::Result;
 namespace {
 
 // Reads the sets that wait in a running peer's store.
-struct WaitingSetsReader : privatedata::CommittedReader {
+struct WaitingSetsReader : privatestore::CommittedReader {
   Result<std::optional<std::uint64_t>> FindBlock(const std::string& channel, std::uint64_t first) const {
-    return privatedata::ImportedSets(*index_, channel).FindBlock(first);
+    return privatestore::ImportedSets(*index_, channel).FindBlock(first);
   }
 };
 
@@ -23,7 +23,7 @@ struct WaitingSetsReader : privatedata::CommittedReader {
 Result<bool> HasTakenImports(const DevNodes& nodes, std::size_t peer, const std::string& channel,
                              std::uint64_t& first) {
   const privatedata::PrivateData* store = nullptr;
-  if (nodes.FindFollower(peer, channel) != nullptr) store = nodes.peer(peer).FindChannel(channel)->private_data();
+  if (nodes.FindCommitter(peer, channel) != nullptr) store = nodes.peer(peer).FindChannel(channel)->private_data();
   if (store == nullptr) return Fail(ErrorCode::kUnavailable, "it no longer serves the channel");
   if (store->health().is_failing()) return Fail(ErrorCode::kIo, "{}", store->health().trouble());
   GRAPEVINE_ASSIGN(const auto& block, WaitingSetsReader{store->reader()}.FindBlock(channel, first));
@@ -35,7 +35,7 @@ Result<bool> HasTakenImports(const DevNodes& nodes, std::size_t peer, const std:
 
 Result<void> ImportAtPeers(const DevWorld& world, const std::string& channel, const ImportValues& add) {
   for (const std::string& name : world.plan.channel(channel).peers) {
-    const auto data = runtime::DataFolder::Open(world.files, world.layout.Node(name) + "/data");
+    const auto data = datafolder::DataFolder::Open(world.files, world.layout.Node(name) + "/data");
     const std::string& organization = world.plan.peers[world.plan.PeerIndex(name)].msp_id;
     const auto added = data ? add(organization, (*data)->private_data()) : std::unexpected(data.error());
     if (!added) return base::Wrap(added.error(), "the private values of {}", name);
@@ -57,4 +57,4 @@ Result<void> AwaitImports(const DevWorld& world, const DevNodes& nodes, const st
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

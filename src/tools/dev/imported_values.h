@@ -8,9 +8,9 @@
 #include "dev/dev_nodes.h"
 #include "dev/dev_world.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
-// It writes privatedata::ImportedSets to the private data store of a peer of this organisation.
+// It writes privatestore::ImportedSets to the private data store of a peer of this organisation.
 using ImportValues = std::function<base::Result<void>(const std::string& organization, base::KeyValueIndex& store)>;
 
 // Calls `add` for each peer of the channel. The peers must not run yet.
@@ -19,4 +19,4 @@ base::Result<void> ImportAtPeers(const DevWorld& world, const std::string& chann
 // Returns when the values can be read at the peers, which must have joined the channel.
 base::Result<void> AwaitImports(const DevWorld& world, const DevNodes& nodes, const std::string& channel);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 std::string QuotedAfter(std::string_view text, std::string_view before) {
@@ -26,7 +26,7 @@ std::size_t NameLikeness(const std::string& a, const std::string& b) {
 }
 
 std::string CorrectChannel(const DevPlan& plan, const std::string& name) {
-  if (!runtime::IsChannelName(name)) return {};
+  if (!datafolder::IsChannelName(name)) return {};
   if (const auto known = std::ranges::find(plan.channels, name, &DevChannel::name); known != plan.channels.end()) {
     return fmt::format(
         "{}: add the peer that is called to the `peers` of {}, or its organisation to the `members`; then start with "
@@ -90,4 +90,4 @@ std::string CorrectAuthority(const DevOrganization& organization, const std::str
                      fmt::join(all, ", "), organization.msp_id);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 
 #include "dev/dev_plan.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // `error` is that of a call, or a peer's warning. An empty channel or chaincode is looked up in its text.
 std::string CorrectCall(const DevPlan& plan, std::string_view error, std::string channel, std::string chaincode);
@@ -16,4 +16,4 @@ std::string CorrectCall(const DevPlan& plan, std::string_view error, std::string
 std::string CorrectAuthority(const DevOrganization& organization, const std::string& unknown_ca,
                              const std::string& unknown_affiliation);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -23,7 +23,7 @@
 #include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -354,7 +354,7 @@ class PlanReader {
     }
     const YamlNode& name = node.is_map() ? Required(node, "name") : node;
     channel.name = name.Text();
-    if (!runtime::IsChannelName(channel.name))
+    if (!datafolder::IsChannelName(channel.name))
       name.Fail(fmt::format("'{}': {}", Printable(channel.name), kChannelNameRule));
     if (std::ranges::count(plan_.channels, channel.name, &DevChannel::name) > 0) {
       name.Fail(fmt::format("two channels are called {}: rename one", channel.name));
@@ -470,4 +470,4 @@ base::Result<DevPlan> ParsePlanFile(const std::string& text, const std::string& 
   return project::ReadYaml(text, file_name, [&](const YamlNode& root) { return PlanReader(file_name).Read(root); });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 
 #include "dev/dev_plan.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr char kPlanFileName[] = "grapevine-dev.yaml";
 
@@ -14,4 +14,4 @@ inline constexpr char kPlanFileName[] = "grapevine-dev.yaml";
 // nesting and aliases are those of project/yaml_tree.h.
 base::Result<DevPlan> ParsePlanFile(const std::string& text, const std::string& file_name);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

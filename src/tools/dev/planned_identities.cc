@@ -6,7 +6,7 @@
 #include "crypto/hash.h"
 #include "project/project_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 ca::Subject NameOfParts(const project::SubjectParts& parts) {
@@ -77,4 +77,4 @@ std::string HashChannelCertificates(const DevOrganization& organization, bool ru
   return settings.empty() ? "" : crypto::Sha256(settings).ToHex().substr(0, kHashDigits);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include "dev/dev_plan.h"
 #include "testnet/network.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // An identity without a secret cannot enrol.
 ca::Identity RecordOf(const project::Enrollment& identity);
@@ -24,4 +24,4 @@ void CertifyPlannedUsers(const testnet::NetworkConfig& config, const DevOrganiza
 // Returns the value of DevOrganization::certificates_hash.
 std::string HashChannelCertificates(const DevOrganization& organization, bool runs_orderer);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -30,7 +30,7 @@
 #include "os/read_file.h"
 #include "os/remove_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -301,4 +301,4 @@ Result<void> StopRunningNetwork(const RunningNetwork& network) {
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

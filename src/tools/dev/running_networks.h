@@ -12,7 +12,7 @@
 
 #include "dev/dev_layout.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The entry of this process's network. It disappears with all that is in it however the process ends: after a kill, a
 // small process that has waited for that moment removes it.
@@ -90,4 +90,4 @@ base::Result<std::string> CallRunningNetwork(const std::string& folder, const ch
 // Ends a network, and returns when its ports and its folder are free. kTimeout if that takes more than a minute.
 base::Result<void> StopRunningNetwork(const RunningNetwork& network);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

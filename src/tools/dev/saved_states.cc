@@ -15,7 +15,7 @@
 #include "os/read_file.h"
 #include "os/remove_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -136,4 +136,4 @@ Result<void> SavedStates::FinishRestore() const {
   return runtime::RemoveFolder(prepared());
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

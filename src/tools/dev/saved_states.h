@@ -7,7 +7,7 @@
 
 #include "dev/dev_layout.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // All methods block on the disk. A kill at any moment loses no saved state, and leaves the nodes in one state.
 class SavedStates {
@@ -35,4 +35,4 @@ class SavedStates {
   const DevPlan plan_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

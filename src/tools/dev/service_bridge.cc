@@ -16,7 +16,7 @@
 #include "rpc/client.h"
 #include "rpc/socket.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -92,4 +92,4 @@ base::Result<void> RunServiceBridge(const std::string& peer, const std::string& 
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

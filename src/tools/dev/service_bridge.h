@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr char kBridgeCommand[] = "dev-bridge";
 
@@ -16,4 +16,4 @@ inline constexpr char kBridgeCommand[] = "dev-bridge";
 // is the id of the service's process, which leads the caller's process group. That group ends with the peer.
 base::Result<void> RunServiceBridge(const std::string& peer, const std::string& process);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

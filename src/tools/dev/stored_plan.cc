@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::json;
 
@@ -220,4 +220,4 @@ std::string FindDifference(const DevPlan& chain, const DevPlan& wanted) {
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 
 #include "dev/dev_plan.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Writes what the chain depends on, and what commands need to call the running network. Of a chaincode that is only its
 // name and channel.
@@ -19,4 +19,4 @@ std::optional<DevPlan> ParsePlan(const std::string& text);
 // empty if it can. Users, certificate authorities, chaincodes and ports that no channel names may differ.
 std::string FindDifference(const DevPlan& chain, const DevPlan& wanted);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

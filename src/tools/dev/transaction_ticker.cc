@@ -17,7 +17,7 @@
 #include "validation/transaction.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -44,7 +44,7 @@ std::set<std::size_t> FindPurgedDigests(const state::ReadWriteSet& results) {
   return keys;
 }
 
-std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, std::uint64_t number,
+std::vector<TickedTransaction> ReadTicked(const committer::ValidatedBlocks& blocks, std::uint64_t number,
                                           TransactionTicker::Shown shown) {
   const auto block = blocks.Read(number);
   if (!block) return {};
@@ -81,7 +81,7 @@ std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, 
 
 }  // namespace
 
-TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, const std::string& channel,
+TransactionTicker::TransactionTicker(std::function<committer::Committer*()> find, const std::string& channel,
                                      CallLog& calls, std::ostream& terminal, Shown shown, std::string prefix)
     : find_(std::move(find)),
       channel_(channel),
@@ -89,25 +89,25 @@ TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, 
       terminal_(terminal),
       shown_(shown),
       prefix_(std::move(prefix)) {
-  follower::Follower* const follower = find_();
-  if (follower == nullptr) return;
-  next_ = follower->height();
+  committer::Committer* const committer = find_();
+  if (committer == nullptr) return;
+  next_ = committer->height();
   calls_.SetHeight(channel, next_);
-  growth_ = follower->OnGrowth([this] { Read(); });
+  growth_ = committer->OnGrowth([this] { Read(); });
 }
 
 bool TransactionTicker::is_idle() const {
-  const follower::Follower* const follower = find_();
-  return follower == nullptr || (!is_reading_ && next_ >= follower->height());
+  const committer::Committer* const committer = find_();
+  return committer == nullptr || (!is_reading_ && next_ >= committer->height());
 }
 
 void TransactionTicker::Read() {
-  const follower::Follower* const follower = find_();  // the peer may have left the channel during a read
-  if (is_reading_ || follower == nullptr || next_ >= follower->height()) return;
+  const committer::Committer* const committer = find_();  // the peer may have left the channel during a read
+  if (is_reading_ || committer == nullptr || next_ >= committer->height()) return;
   is_reading_ = true;
   const std::uint64_t number = next_++;
-  read_ = follower->Read(
-      [number, shown = shown_](const follower::JudgedBlocks& blocks) { return ReadTicked(blocks, number, shown); },
+  read_ = committer->Read(
+      [number, shown = shown_](const committer::ValidatedBlocks& blocks) { return ReadTicked(blocks, number, shown); },
       [this, number](const std::vector<TickedTransaction>& ticked) {
         std::string lines;
         for (const auto& [id, code, line, reason, purged_keys] : ticked) {
@@ -121,4 +121,4 @@ void TransactionTicker::Read() {
       });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,17 +9,17 @@
 #include "dev/calls/call_log.h"
 #include "committer/committer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
-// Writes a line for each transaction that a follower commits from now on, and reports it to the log of calls. One
+// Writes a line for each transaction that a committer commits from now on, and reports it to the log of calls. One
 // executor.
 class TransactionTicker {
  public:
   enum class Shown : std::uint8_t { kAll, kInvalid };
 
-  // `find` returns the follower, or null while there is none. `calls` and `terminal` must outlive the ticker. Each line
+  // `find` returns the committer, or null while there is none. `calls` and `terminal` must outlive the ticker. Each line
   // begins with `prefix`.
-  TransactionTicker(std::function<follower::Follower*()> find, const std::string& channel, CallLog& calls,
+  TransactionTicker(std::function<committer::Committer*()> find, const std::string& channel, CallLog& calls,
                     std::ostream& terminal, Shown shown, std::string prefix);
   TransactionTicker(const TransactionTicker&) = delete;
   TransactionTicker& operator=(const TransactionTicker&) = delete;
@@ -30,7 +30,7 @@ class TransactionTicker {
  private:
   void Read();
 
-  const std::function<follower::Follower*()> find_;
+  const std::function<committer::Committer*()> find_;
   const std::string channel_;
   CallLog& calls_;
   std::ostream& terminal_;
@@ -42,4 +42,4 @@ class TransactionTicker {
   base::Handle read_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -17,7 +17,7 @@
 #include "dev/dev_files.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -131,4 +131,4 @@ UserCommand::~UserCommand() {
   if (has_terminal_) tcsetpgrp(STDIN_FILENO, getpgrp());
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "dev/dev_layout.h"
 #include "dev/running_networks.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The command leads a group of processes, so that all it has started can be ended. One executor, the loop's.
 class UserCommand {
@@ -41,4 +41,4 @@ class UserCommand {
 // A shell reports a process that a signal has ended with this status plus the signal's number.
 inline constexpr int kSignalStatus = 128;
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr std::size_t kMaxExpressionTokens = 80;
@@ -96,7 +96,7 @@ class ApplicationReader {
 
   void AddName(bool is_channel, const std::string& name, bool is_weak) {
     std::vector<NameCandidate>& list = is_channel ? evidence_.channels : evidence_.chaincodes;
-    const bool is_name = is_channel ? runtime::IsChannelName(name) : validation::IsChaincodeName(name);
+    const bool is_name = is_channel ? datafolder::IsChannelName(name) : validation::IsChaincodeName(name);
     if (!is_name || list.size() == kMaxCandidates ||
         IsOneOf(name, {"qscc", "cscc", "lscc", "channelName", "chaincodeName", "string", "true", "false", "null"}) ||
         name.starts_with("your"))
@@ -336,4 +336,4 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
   return evidence;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -9,7 +9,7 @@
 #include "project/found_network.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 inline constexpr std::size_t kMaxSourceFiles = 10'000;
 inline constexpr std::size_t kMaxSourceBytes = 64 << 20;
@@ -38,4 +38,4 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
 bool IsProfileName(const std::string& path);
 bool IsSourceFile(const std::string& path);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -8,7 +8,7 @@
 #include "project/application_evidence.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Returns the folder of a Go module's program, if the module uses a library for chaincodes itself.
@@ -79,4 +79,4 @@ bool SourceMentions(const ProjectFiles& files, const std::string& folder,
       paths, [&](const std::string& path) { return ContainsAny(base::ToLower(files.TextOf(path)), words); });
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

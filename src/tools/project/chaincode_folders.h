@@ -6,7 +6,7 @@
 
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // Finds them by the libraries that they use.
 std::set<std::string> FindChaincodeFolders(const ProjectFiles& files);
@@ -18,4 +18,4 @@ std::string NameAfterFolder(std::string folder);
 bool SourceMentions(const ProjectFiles& files, const std::string& folder,
                     std::initializer_list<std::string_view> words);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

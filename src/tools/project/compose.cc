@@ -11,7 +11,7 @@
 #include "base/ascii.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 using Variables = std::map<std::string, std::string>;
@@ -430,4 +430,4 @@ std::vector<ComposeService> MergeServices(const std::vector<ComposeService>& ser
   return merged;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

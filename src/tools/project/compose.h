@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 inline constexpr std::size_t kMaxExtendsDepth = 16;
 // This limit counts what one file's services take from variables, from env_file and by extends.
@@ -76,4 +76,4 @@ base::Result<std::vector<ComposeService>> ReadCompose(const ProjectFiles& files,
 // Joins the services of several calls, and removes those that others only extend.
 std::vector<ComposeService> MergeServices(const std::vector<ComposeService>& services);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

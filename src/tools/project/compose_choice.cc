@@ -8,7 +8,7 @@
 #include "project/compose_nodes.h"
 #include "project/shell/utilities.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 ComposeCall CallOfCommand(const ProjectFiles& files, const ScriptCommand& command, Notes& notes) {
@@ -159,4 +159,4 @@ ComposeChoice ChooseCompose(const ProjectFiles& files, const Configtx& configtx,
   return ComposeChooser(files, configtx).Choose(commands);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -9,7 +9,7 @@
 #include "project/found_network.h"
 #include "project/shell/command.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct ComposeChoice {
   std::vector<ComposeService> started;
@@ -23,4 +23,4 @@ struct ComposeChoice {
 ComposeChoice ChooseCompose(const ProjectFiles& files, const Configtx& configtx,
                             const std::vector<ScriptCommand>& commands);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

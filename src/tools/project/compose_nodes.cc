@@ -13,7 +13,7 @@
 #include "project/shell/values.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr std::uint16_t kUsualOrdererPort = 7050;
@@ -278,4 +278,4 @@ FoundOrganization* OwnerOfCa(const ComposeService& service, const FoundCa& ca,
   return best == organizations.end() || rank(*best) == kNoMatch ? nullptr : &*best;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

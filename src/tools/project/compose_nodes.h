@@ -10,7 +10,7 @@
 #include "project/found_network.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct ComposeNode {
   FoundNode node;  // with the host's port
@@ -33,4 +33,4 @@ base::Result<FoundCa> CaOf(const ComposeService& service, const ProjectFiles& fi
 FoundOrganization* OwnerOfCa(const ComposeService& service, const FoundCa& ca,
                              std::vector<FoundOrganization>& organizations);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

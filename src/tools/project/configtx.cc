@@ -15,7 +15,7 @@
 #include "project/found_network.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr std::uint64_t kMaxUint32 = std::numeric_limits<std::uint32_t>::max();
@@ -270,4 +270,4 @@ base::Result<Profile> ChannelProfile(const Configtx& configtx, const std::string
   return profile;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -14,7 +14,7 @@
 #include "base/executor.h"
 #include "base/result.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // A rule is checked only when a channel uses it, as configtxgen does.
 struct WrittenPolicy {
@@ -89,4 +89,4 @@ base::Result<Configtx> ReadConfigtx(const std::string& text, const std::string& 
 // profile without Orderer, as they were before Fabric 2.3, is completed from the system channel's.
 base::Result<Profile> ChannelProfile(const Configtx& configtx, const std::string& name);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

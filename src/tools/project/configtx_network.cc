@@ -12,7 +12,7 @@
 #include "project/compose_nodes.h"
 #include "project/crypto_config.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 void AddNode(std::vector<FoundNode>& nodes, const FoundNode& node) {
@@ -282,4 +282,4 @@ FoundNetwork NetworkOfConfigtx(const ProjectFiles& files, const Configtx& config
   return NetworkFinder(files, configtx).Find(profiles, later, compose);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

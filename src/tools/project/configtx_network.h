@@ -10,7 +10,7 @@
 #include "project/found_network.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // `profiles` are those of the channels, and `later` are organisations that other files define for adding to a channel,
 // with the file of each. The result has no channels yet. A Compose or cryptogen file that is wrong becomes a note.
@@ -18,4 +18,4 @@ FoundNetwork NetworkOfConfigtx(const ProjectFiles& files, const Configtx& config
                                const std::vector<Profile>& profiles, const std::vector<Configtx>& later,
                                const ComposeChoice& compose);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

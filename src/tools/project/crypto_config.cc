@@ -13,7 +13,7 @@
 #include "project/texts.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr std::size_t kMaxHostName = 253;
@@ -100,4 +100,4 @@ base::Result<std::vector<CryptogenOrganization>> ReadCryptoConfig(const std::str
   });
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct CryptogenOrganization {
   std::string domain;
@@ -23,4 +23,4 @@ struct CryptogenOrganization {
 // kInvalid says "FILE:LINE: ...".
 base::Result<std::vector<CryptogenOrganization>> ReadCryptoConfig(const std::string& text, const std::string& file);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

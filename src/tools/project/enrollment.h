@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // The parts of a certificate's subject by their short names: C, ST, L, O, OU and CN.
 using SubjectParts = std::map<std::string, std::string>;
@@ -30,4 +30,4 @@ struct Enrollment {
   bool has_hf_attributes = true;
 };
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

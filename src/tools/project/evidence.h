@@ -3,7 +3,7 @@
 
 #include <string>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // An earlier rank counts more.
 enum class Rank {
@@ -37,4 +37,4 @@ struct Candidate {
   std::string value;
 };
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -13,7 +13,7 @@
 #include "project/project_files.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Each organisation has 20 ports: its CA's, its peers' from the next one on, and its orderers' from the tenth on.
@@ -222,4 +222,4 @@ base::Result<FoundNetwork> ReadFablo(const std::string& text, const std::string&
   return ReadYaml(text, file, [&](const YamlNode& root) { return FabloReader(file).Read(root); });
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -6,9 +6,9 @@
 #include "base/result.h"
 #include "project/found_network.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // `file` is the path in the project. kInvalid says "FILE:LINE: ...".
 base::Result<FoundNetwork> ReadFablo(const std::string& text, const std::string& file);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

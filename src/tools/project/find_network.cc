@@ -16,7 +16,7 @@
 #include "project/profile_config.h"
 #include "project/script_commands.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 using base::Result;
@@ -389,4 +389,4 @@ Result<FoundNetwork> FindNetwork(const ProjectFiles& files, const std::string& s
   return network;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -11,7 +11,7 @@
 #include "project/found_network.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // If an organisation's folder already holds the keys of another network, its keys go below this folder instead.
 inline constexpr char kSpareKeysFolder[] = "grapevine-keys";
@@ -21,4 +21,4 @@ inline constexpr char kSpareKeysFolder[] = "grapevine-keys";
 // a mistake, the error is kInvalid and names the line.
 base::Result<FoundNetwork> FindNetwork(const ProjectFiles& files, const std::string& source = "");
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -11,7 +11,7 @@
 
 #include "project/enrollment.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // The readers refuse a count of nodes or users above this one.
 inline constexpr std::size_t kMaxFoundCount = 200;
@@ -117,4 +117,4 @@ struct FoundNetwork {
   Notes notes;
 };
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

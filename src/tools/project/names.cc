@@ -5,7 +5,7 @@
 #include "base/ascii.h"
 #include "client/printable.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 bool IsPlainName(const std::string& text) {
   return !text.empty() && text.size() <= kMaxPlainName && IsWordLetter(text[0]) && text[0] != '_' &&
@@ -27,4 +27,4 @@ std::string Folded(const std::string& name) {
   return folded;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 inline constexpr std::size_t kMaxPlainName = 100;
 inline constexpr std::size_t kMaxSubjectText = 64;
@@ -22,4 +22,4 @@ inline bool IsWordLetter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -14,7 +14,7 @@
 #include "project/project_files.h"
 #include "project/shell/utilities.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr std::size_t kCommentWidth = 116;
@@ -219,4 +219,4 @@ std::string PlanText(const FoundNetwork& network, const std::string& keys, const
   return PlanWriter().Write(network, keys, after);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

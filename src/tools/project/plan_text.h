@@ -6,8 +6,8 @@
 
 #include "project/found_network.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 std::string PlanText(const FoundNetwork& network, const std::string& keys = "", const std::string& after = "");
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

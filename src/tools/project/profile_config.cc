@@ -19,7 +19,7 @@
 #include "project/yaml_tree.h"
 #include "testnet/encoding.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 using reconfig::PutBytes;
@@ -240,4 +240,4 @@ base::Result<ChannelConfiguration> MakeChannelConfiguration(const Configtx& conf
   }
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

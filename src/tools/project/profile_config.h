@@ -14,7 +14,7 @@
 #include "project/configtx.h"
 #include "testnet/channel_config.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct ChannelMember {
   std::string msp_id;
@@ -40,4 +40,4 @@ struct ChannelConfiguration {
 base::Result<ChannelConfiguration> MakeChannelConfiguration(const Configtx& configtx, const Profile& profile,
                                                             const ChannelSetup& setup);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

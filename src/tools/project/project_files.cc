@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 std::string ProjectFiles::TextOf(const std::string& path) const {
   if (!HasFile(path)) return "";
@@ -107,4 +107,4 @@ std::vector<std::string> SplitAt(std::string_view text, std::string_view separat
   return parts;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

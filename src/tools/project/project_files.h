@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "project/texts.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 inline constexpr std::size_t kMaxProjectPath = 1000;
 // A missing file of settings is replaced by its template, such as .env.example. The file itself comes first.
@@ -80,4 +80,4 @@ void SortBy(std::vector<Value>& values, Key key) {
   for (auto& entry : sorted) values.push_back(std::move(entry.second));
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

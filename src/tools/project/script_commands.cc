@@ -9,7 +9,7 @@
 #include "project/shell/script_sources.h"
 #include "project/shell/tracer.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Adds the names of the other scripts that a script mentions outside of comments and messages.
@@ -67,4 +67,4 @@ std::vector<ScriptCommand> ReadScriptCommands(const ProjectFiles& files, Notes& 
   return commands;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

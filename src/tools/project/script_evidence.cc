@@ -12,7 +12,7 @@
 #include "project/names.h"
 #include "project/script_commands.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Reads {"function": "F", "Args": [...]}.
@@ -226,4 +226,4 @@ std::vector<Candidate> ValuesOfVariables(const ProjectFiles& files, std::initial
   return found;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

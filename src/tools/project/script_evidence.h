@@ -10,7 +10,7 @@
 #include "project/found_network.h"
 #include "project/shell/command.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct ChannelCandidate : Candidate {
   std::string profile;  // empty if the command names none
@@ -48,4 +48,4 @@ ScriptEvidence ReadScriptEvidence(const ProjectFiles& files, const std::vector<S
 // Returns the literal values and defaults that shell scripts give to variables with one of these folded names.
 std::vector<Candidate> ValuesOfVariables(const ProjectFiles& files, std::initializer_list<std::string_view> names);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -4,7 +4,7 @@
 
 #include "project/names.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 std::vector<SourceToken> SourceTokensOf(std::string_view text, bool is_python) {
   std::vector<SourceToken> tokens;
@@ -29,4 +29,4 @@ std::vector<SourceToken> SourceTokensOf(std::string_view text, bool is_python) {
   return tokens;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct SourceToken {
   enum class Kind { kName, kString, kSign };
@@ -20,4 +20,4 @@ struct SourceToken {
 // The tokens point into `text`. Comments are left out.
 std::vector<SourceToken> SourceTokensOf(std::string_view text, bool is_python);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

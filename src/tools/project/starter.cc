@@ -8,7 +8,7 @@
 
 #include "client/printable.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 base::Result<void> WriteStarter(const std::string& folder, const std::string& language) {
   using std::filesystem::path;
@@ -39,4 +39,4 @@ base::Result<void> WriteStarter(const std::string& folder, const std::string& la
   return {};
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

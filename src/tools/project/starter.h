@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct StarterFile {
   std::string_view language;
@@ -22,4 +22,4 @@ std::span<const StarterFile> StarterFiles();
 // is written: kInvalid. After kIo the new files are removed.
 base::Result<void> WriteStarter(const std::string& folder, const std::string& language);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

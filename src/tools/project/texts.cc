@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 bool IsOneOf(std::string_view text, std::initializer_list<std::string_view> others) {
   return std::find(others.begin(), others.end(), text) != others.end();
@@ -58,4 +58,4 @@ std::string SomeOf(const std::vector<std::string>& items) {
                      items.size() - kShownItems);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 bool IsOneOf(std::string_view text, std::initializer_list<std::string_view> others);
 bool ContainsAny(std::string_view text, std::initializer_list<std::string_view> parts);
@@ -28,4 +28,4 @@ void AddOnce(std::vector<std::string>& list, const std::string& text);
 // Joins the first few items for a comment, and counts the others.
 std::string SomeOf(const std::vector<std::string>& items);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

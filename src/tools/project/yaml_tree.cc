@@ -6,7 +6,7 @@
 #include "client/printable.h"
 #include "encoding/decode.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 base::Result<YamlNode> ReadYamlTree(const std::string& text, const std::string& file) {
   using base::ErrorCode;
@@ -28,4 +28,4 @@ base::Result<YamlNode> ReadYamlTree(const std::string& text, const std::string& 
   }
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -10,7 +10,7 @@
 #include "base/yaml_tree.h"
 #include "client/printable.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 using base::YamlError;
 using base::YamlNode;
@@ -32,4 +32,4 @@ base::Result<std::invoke_result_t<Read, const YamlNode&>> ReadYaml(const std::st
   }
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

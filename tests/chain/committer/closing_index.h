@@ -9,7 +9,7 @@
 
 #include "base/files.h"
 
-namespace grapevine::follower::testing {
+namespace grapevine::committer::testing {
 
 class ClosingIndex final : public base::KeyValueIndex {
  public:
@@ -43,4 +43,4 @@ class ClosingIndex final : public base::KeyValueIndex {
   bool is_closed_ = false;
 };
 
-}  // namespace grapevine::follower::testing
+}  // namespace grapevine::committer::testing

@@ -9,10 +9,10 @@
 #include "committer/committer_world.h"
 #include "ledger/varint.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
-using testing::FollowerWorld;
+using testing::CommitterWorld;
 
 // Block and package of each definition with collections, newest first, by chaincode.
 using Entries = std::map<std::string, std::vector<std::pair<std::uint64_t, std::string>>>;
@@ -38,11 +38,11 @@ Entries RecordedEntries(const std::string& chain) {
 class CollectionHistoryTest : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(CollectionHistoryTest, KnowsWhatFabricsPeersRecorded) {
-  FollowerWorld world(GetParam());
+  CommitterWorld world(GetParam());
   world.Start();
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
-  CollectionHistory history(world.follower->blocks());
+  CollectionHistory history(world.committer->blocks());
   Entries entries;
   const auto chaincodes = history.Chaincodes().value();
   for (const std::string& chaincode : chaincodes) {
@@ -57,7 +57,7 @@ TEST_P(CollectionHistoryTest, KnowsWhatFabricsPeersRecorded) {
 }
 
 TEST_P(CollectionHistoryTest, NoBlockThatTouchesOrDefinesACollectionIsSaidToBePublic) {
-  FollowerWorld world(GetParam());
+  CommitterWorld world(GetParam());
   world.Start();
   std::set<std::uint64_t> concerned;
   for (const auto& [chaincode, entries] : RecordedEntries(GetParam())) {
@@ -75,7 +75,7 @@ TEST_P(CollectionHistoryTest, NoBlockThatTouchesOrDefinesACollectionIsSaidToBePu
     if (number % 16 == 15) world.Start();  // a restart knows nothing of earlier blocks
     world.Commit(1);
     ASSERT_TRUE(world.Reaches(number + 1));
-    const JudgedBlocks blocks = world.follower->blocks();
+    const ValidatedBlocks blocks = world.committer->blocks();
     for (const std::uint64_t other : concerned) EXPECT_FALSE(other <= number && blocks.IsPublic(other)) << other;
     skipped += blocks.IsPublic(number) ? 1 : 0;
   }
@@ -87,12 +87,12 @@ INSTANTIATE_TEST_SUITE_P(Chains, CollectionHistoryTest,
                          [](const auto& chain) { return chain.param; });
 
 TEST(CollectionHistoryTimeTest, AnswersForTheTransactionsOfABlock) {
-  FollowerWorld world("policies");
+  CommitterWorld world("policies");
   world.Start();
   world.Commit(35);
   ASSERT_TRUE(world.Reaches(35));
   const auto recorded = RecordedEntries("policies").at("life");  // in blocks 37, 34, 31 and 28
-  CollectionHistory history(world.follower->blocks());
+  CollectionHistory history(world.committer->blocks());
   EXPECT_EQ(history.PackageBefore("life", 28).value(), "");
   EXPECT_EQ(history.PackageBefore("life", 29).value(), recorded[3].second);
   EXPECT_EQ(history.PackageBefore("life", 31).value(), recorded[3].second);
@@ -102,19 +102,19 @@ TEST(CollectionHistoryTimeTest, AnswersForTheTransactionsOfABlock) {
   EXPECT_EQ(history.DefinedIn("life").value(), (std::vector<std::uint64_t>{34, 31, 28}));
 
   // What comes later is no part of it, although the state has it.
-  CollectionHistory early(JudgedBlocks(world.ledger->reader(), std::shared_ptr<const OpenState>(), 35));
+  CollectionHistory early(ValidatedBlocks(world.ledger->reader(), std::shared_ptr<const OpenState>(), 35));
   EXPECT_EQ(early.PackageBefore("life", 35).error().code, base::ErrorCode::kUnavailable);
 }
 
 TEST(CollectionHistoryTimeTest, TheNewestDefinitionNeedsNoBlock) {
-  FollowerWorld world("policies");
+  CommitterWorld world("policies");
   world.Start();
   world.Commit(35);
   ASSERT_TRUE(world.Reaches(35));
   ASSERT_TRUE(world.disk.Remove("chains/mychannel/blockfile_000000"));
-  CollectionHistory history(world.follower->blocks());
+  CollectionHistory history(world.committer->blocks());
   EXPECT_EQ(history.PackageBefore("life", 35).value_or(""), RecordedEntries("policies").at("life")[1].second);
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

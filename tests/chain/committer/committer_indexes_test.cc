@@ -1,4 +1,4 @@
-// A follower builds the indexes of rich queries between the blocks, whatever happens to its disk.
+// A committer builds the indexes of rich queries between the blocks, whatever happens to its disk.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -11,14 +11,14 @@
 #include "committer/index_writer.h"
 #include "state/state_keys.h"
 
-namespace grapevine::follower::testing {
+namespace grapevine::committer::testing {
 namespace {
 
-class FollowerIndexesTest : public ::testing::Test {
+class CommitterIndexesTest : public ::testing::Test {
  protected:
   static constexpr std::size_t kFirstBlocks = 5;
 
-  FollowerIndexesTest() {
+  CommitterIndexesTest() {
     world_.config.database = state::StateDatabase::kCouchDb;
     world_.Start();
     world_.Commit(kFirstBlocks);
@@ -26,11 +26,11 @@ class FollowerIndexesTest : public ::testing::Test {
   }
 
   // Every document has an _id, and the lifecycle has keys in every chain.
-  void AskForIndex() { world_.follower->KeepIndexes({{.chaincode = "_lifecycle", .columns = {"_id"}}}); }
+  void AskForIndex() { world_.committer->KeepIndexes({{.chaincode = "_lifecycle", .columns = {"_id"}}}); }
 
   // Returns whether the index is complete. If it is, it must have all keys.
   bool HasIndex() {
-    const auto state = world_.follower->blocks().Freeze().value();
+    const auto state = world_.committer->blocks().Freeze().value();
     auto cursor = IndexCursor::Open(*state, "_lifecycle", {.columns = {"_id"}, .first = "", .end = "\xff"}).value();
     if (!cursor) return false;
     std::multiset<std::string> indexed;
@@ -43,10 +43,10 @@ class FollowerIndexesTest : public ::testing::Test {
     return true;
   }
 
-  FollowerWorld world_{"policies"};
+  CommitterWorld world_{"policies"};
 };
 
-TEST_F(FollowerIndexesTest, BuildsAnIndexWhileBlocksArriveAndKeepsItAfterARestart) {
+TEST_F(CommitterIndexesTest, BuildsAnIndexWhileBlocksArriveAndKeepsItAfterARestart) {
   EXPECT_FALSE(HasIndex());
   world_.Commit(3);
   ASSERT_TRUE(world_.Reaches(kFirstBlocks + 1));
@@ -63,25 +63,25 @@ TEST_F(FollowerIndexesTest, BuildsAnIndexWhileBlocksArriveAndKeepsItAfterARestar
   EXPECT_EQ(world_.Compare(), "");
 }
 
-TEST_F(FollowerIndexesTest, BlocksTakeTurnsWithThePartsOfAnIndex) {
+TEST_F(CommitterIndexesTest, BlocksTakeTurnsWithThePartsOfAnIndex) {
   base::IndexBatch batch;
   std::string value;
   state::EncodeValueInto({.value = std::string(kBytesOfIndexPart, 'x')}, value);
   for (const char* key : {"a", "b", "c", "d"}) batch.Put(state::DataPrefix("_lifecycle") + key, value);
   world_.disk.OpenIndex("state").value()->Write(batch, true).value();
-  world_.follower->HoldAt(kFirstBlocks);
+  world_.committer->HoldAt(kFirstBlocks);
   world_.Commit(3);
   world_.Run();
   AskForIndex();
-  world_.follower->HoldAt(kFirstBlocks + 3);
+  world_.committer->HoldAt(kFirstBlocks + 3);
   ASSERT_TRUE(world_.Reaches(kFirstBlocks + 1));
   EXPECT_FALSE(HasIndex());
   world_.Run();
   EXPECT_TRUE(HasIndex());
-  EXPECT_EQ(world_.follower->height(), kFirstBlocks + 3);
+  EXPECT_EQ(world_.committer->height(), kFirstBlocks + 3);
 }
 
-TEST_F(FollowerIndexesTest, ARefusedWriteIsTriedAgainWhileTheStateStaysOpen) {
+TEST_F(CommitterIndexesTest, ARefusedWriteIsTriedAgainWhileTheStateStaysOpen) {
   world_.disk.FailAt(world_.disk.operations() + 1);
   AskForIndex();
   world_.scheduler.RunFor(std::chrono::seconds(1));
@@ -92,7 +92,7 @@ TEST_F(FollowerIndexesTest, ARefusedWriteIsTriedAgainWhileTheStateStaysOpen) {
   EXPECT_EQ(world_.folder.openings, 1);
 }
 
-TEST_F(FollowerIndexesTest, AStateThatARefusedWriteHasClosedIsOpenedAgain) {
+TEST_F(CommitterIndexesTest, AStateThatARefusedWriteHasClosedIsOpenedAgain) {
   world_.folder.closes_at_next_write = true;
   AskForIndex();
   world_.scheduler.RunFor(2 * world_.config.first_retry);
@@ -104,7 +104,7 @@ TEST_F(FollowerIndexesTest, AStateThatARefusedWriteHasClosedIsOpenedAgain) {
   EXPECT_EQ(world_.Compare(), "");
 }
 
-TEST_F(FollowerIndexesTest, ADamagedCatalogRebuildsTheStateWithItsIndexes) {
+TEST_F(CommitterIndexesTest, ADamagedCatalogRebuildsTheStateWithItsIndexes) {
   base::IndexBatch batch;
   batch.Put(std::string(state::kQueryIndexKind), "\xff");
   world_.disk.OpenIndex("state").value()->Write(batch, true).value();
@@ -114,7 +114,7 @@ TEST_F(FollowerIndexesTest, ADamagedCatalogRebuildsTheStateWithItsIndexes) {
   EXPECT_TRUE(HasIndex());
 }
 
-TEST_F(FollowerIndexesTest, APeerWithLevelDbDoesNotUpdateIndexes) {
+TEST_F(CommitterIndexesTest, APeerWithLevelDbDoesNotUpdateIndexes) {
   AskForIndex();
   world_.Run();
   world_.config.database = state::StateDatabase::kLevelDb;
@@ -125,4 +125,4 @@ TEST_F(FollowerIndexesTest, APeerWithLevelDbDoesNotUpdateIndexes) {
 }
 
 }  // namespace
-}  // namespace grapevine::follower::testing
+}  // namespace grapevine::committer::testing

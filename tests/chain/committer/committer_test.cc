@@ -14,32 +14,32 @@
 #include "msp/block.h"
 #include "support/seeds.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
-using testing::FollowerWorld;
+using testing::CommitterWorld;
 using ::testing::HasSubstr;
 
-class FollowerChainTest : public ::testing::TestWithParam<std::string> {};
+class CommitterChainTest : public ::testing::TestWithParam<std::string> {};
 
-TEST_P(FollowerChainTest, JudgesAsFabricsPeersDid) {
-  FollowerWorld world(GetParam());
+TEST_P(CommitterChainTest, ValidatesAsFabricsPeersDid) {
+  CommitterWorld world(GetParam());
   world.Start();
   world.CommitAll();
-  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
+  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
   EXPECT_EQ(world.Compare(), "");
-  EXPECT_EQ(world.follower->status().state, FollowerState::kCurrent);
+  EXPECT_EQ(world.committer->status().state, CommitterState::kCurrent);
 }
 
-// The follower takes some of the blocks, and reads the others because it is busy or has no room.
-TEST_P(FollowerChainTest, JudgesTheSameWithBlocksThatAreHandedOver) {
-  FollowerWorld world(GetParam());
+// The committer takes some of the blocks, and reads the others because it is busy or has no room.
+TEST_P(CommitterChainTest, ValidatesTheSameWithBlocksThatAreHandedOver) {
+  CommitterWorld world(GetParam());
   world.config.max_ahead_blocks = 3;
   world.Start();
   const auto& blocks = world.golden->blocks();
   for (std::uint64_t number = 0; number < blocks.size(); ++number) {
     world.commits.push_back(
-        world.ledger->Store(blocks[number], [&, number] { world.follower->TakeStoredBlock(number, blocks[number]); }));
+        world.ledger->Store(blocks[number], [&, number] { world.committer->TakeStoredBlock(number, blocks[number]); }));
     if (number % 10 > 4) continue;
     ASSERT_TRUE(world.Reaches(number + 1));
   }
@@ -47,23 +47,23 @@ TEST_P(FollowerChainTest, JudgesTheSameWithBlocksThatAreHandedOver) {
   EXPECT_EQ(world.Compare(), "");
 }
 
-TEST(FollowerTest, DoesNotReadABlockThatIsHandedOver) {
-  FollowerWorld world("state");
+TEST(CommitterTest, DoesNotReadABlockThatIsHandedOver) {
+  CommitterWorld world("state");
   world.Start();
   world.Commit(10);
   ASSERT_TRUE(world.Reaches(10));
   const base::Bytes& block = world.golden->blocks()[10];
   world.commits.push_back(world.ledger->Store(block, [&] {
     ASSERT_TRUE(world.disk.Remove("chains/mychannel/blockfile_000000"));
-    world.follower->TakeStoredBlock(10, block);
+    world.committer->TakeStoredBlock(10, block);
   }));
   ASSERT_TRUE(world.Reaches(11));
   EXPECT_EQ(world.Compare(), "");
 }
 
-TEST(FollowerTest, ValidatesALoneBlockInOneJob) {
+TEST(CommitterTest, ValidatesALoneBlockInOneJob) {
   for (const std::size_t part : {1000, 1}) {
-    FollowerWorld world("state");
+    CommitterWorld world("state");
     world.config.max_job_transactions = part;
     world.Start();
     const auto& blocks = world.golden->blocks();
@@ -75,7 +75,7 @@ TEST(FollowerTest, ValidatesALoneBlockInOneJob) {
     ASSERT_TRUE(world.Reaches(number));
     const std::uint64_t before = world.process->workers.submitted();
     world.commits.push_back(
-        world.ledger->Store(blocks[number], [&] { world.follower->TakeStoredBlock(number, blocks[number]); }));
+        world.ledger->Store(blocks[number], [&] { world.committer->TakeStoredBlock(number, blocks[number]); }));
     ASSERT_TRUE(world.Reaches(number + 1));
     EXPECT_EQ(world.process->workers.submitted() - before == 2, part > 1)
         << "one job stores it; the parts of a large block are checked side by side";
@@ -84,18 +84,18 @@ TEST(FollowerTest, ValidatesALoneBlockInOneJob) {
 }
 
 // The default of FindValidated reads the answer from the whole block.
-TEST_P(FollowerChainTest, FindsTheCodeOfEachTransactionWithoutItsBlock) {
-  FollowerWorld world(GetParam());
+TEST_P(CommitterChainTest, FindsTheCodeOfEachTransactionWithoutItsBlock) {
+  CommitterWorld world(GetParam());
   world.Start();
   world.CommitAll();
-  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
-  const JudgedBlocks blocks = world.follower->blocks();
+  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
+  const ValidatedBlocks blocks = world.committer->blocks();
   std::map<std::string, ledger::TransactionLocation> expected;
   for (const base::Bytes& block : world.golden->blocks()) {
     const auto view = ledger::ParseBlock(block).value();
     for (const base::ByteView envelope : view.transactions) {
       const std::string id = ledger::TransactionId(envelope);
-      if (!id.empty()) expected[id] = blocks.JudgedState::FindValidated(id).value();
+      if (!id.empty()) expected[id] = blocks.StateView::FindValidated(id).value();
     }
   }
   ASSERT_TRUE(std::ranges::any_of(expected, [](const auto& entry) { return entry.second.validation_code != 0; }));
@@ -109,65 +109,65 @@ TEST_P(FollowerChainTest, FindsTheCodeOfEachTransactionWithoutItsBlock) {
   EXPECT_EQ(blocks.FindValidated("unknown").error().code, base::ErrorCode::kNotFound);
 }
 
-INSTANTIATE_TEST_SUITE_P(Chains, FollowerChainTest,
+INSTANTIATE_TEST_SUITE_P(Chains, CommitterChainTest,
                          ::testing::Values("policies", "state", "malformed", "legacy", "couch"),
                          [](const auto& chain) { return chain.param; });
 
 // Large blocks are shared by jobs, small groups and little memory change nothing.
-TEST(FollowerTest, JudgesTheSameInSmallSteps) {
-  FollowerWorld world("large");
+TEST(CommitterTest, ValidatesTheSameInSmallSteps) {
+  CommitterWorld world("large");
   world.config.max_ahead_bytes = 20'000;
   world.config.max_read_bytes = 10'000;
   world.config.max_job_transactions = 7;
   world.config.max_group_blocks = 2;
   world.Start();
   world.CommitAll();
-  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
+  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
   EXPECT_EQ(world.Compare(), "");
 }
 
-TEST(FollowerTest, TellsOfItsGrowthAndOfTheConfigurationInForce) {
-  FollowerWorld world("policies");
+TEST(CommitterTest, TellsOfItsGrowthAndOfTheConfigurationInForce) {
+  CommitterWorld world("policies");
   world.Start();
   std::vector<std::uint64_t> heights;
-  const auto observer = world.follower->OnGrowth([&] { heights.push_back(world.follower->height()); });
+  const auto observer = world.committer->OnGrowth([&] { heights.push_back(world.committer->height()); });
   std::set<std::uint64_t> sequences;
   std::set<std::uint64_t> numbers;
   while (world.next_commit < world.golden->blocks().size()) {
     world.Commit(1);
     world.Run();
-    sequences.insert(world.follower->config()->sequence());
-    numbers.insert(world.follower->config_number());
+    sequences.insert(world.committer->config()->sequence());
+    numbers.insert(world.committer->config_number());
   }
   EXPECT_EQ(heights.size(), world.golden->blocks().size());
   EXPECT_EQ(heights.back(), world.golden->blocks().size());
   EXPECT_GT(sequences.size(), 2U);
   EXPECT_EQ(sequences.size(), numbers.size());
   EXPECT_EQ(*numbers.rbegin(), world.ledger->config_block()->number);
-  const std::uint64_t number = world.follower->config_number();
+  const std::uint64_t number = world.committer->config_number();
   world.Start();
   world.Run();
-  EXPECT_EQ(world.follower->config_number(), number);
+  EXPECT_EQ(world.committer->config_number(), number);
 }
 
 // Even if nothing comes after the block that replaced it.
-TEST(FollowerTest, KeepsNothingOfAnEarlierConfiguration) {
-  FollowerWorld world("policies");
+TEST(CommitterTest, KeepsNothingOfAnEarlierConfiguration) {
+  CommitterWorld world("policies");
   world.Start();
   std::weak_ptr<const msp::ChannelConfig> known;
   std::set<std::uint64_t> sequences;
   while (world.next_commit < world.golden->blocks().size()) {
     world.Commit(1);
     world.Run();
-    if (!sequences.insert(world.follower->config()->sequence()).second) continue;
+    if (!sequences.insert(world.committer->config()->sequence()).second) continue;
     EXPECT_TRUE(known.expired()) << "at block " << world.next_commit - 1;
-    known = world.follower->config();
+    known = world.committer->config();
   }
   EXPECT_GT(sequences.size(), 2U);
 }
 
-TEST(FollowerTest, GivesBlocksWithWhatItKnowsAndWithoutClaimsOfOthers) {
-  FollowerWorld world("state");
+TEST(CommitterTest, GivesBlocksWithWhatItKnowsAndWithoutClaimsOfOthers) {
+  CommitterWorld world("state");
   world.folder.refuses = true;
   world.Start();
   world.Commit(4);
@@ -178,20 +178,20 @@ TEST(FollowerTest, GivesBlocksWithWhatItKnowsAndWithoutClaimsOfOthers) {
     return std::pair(view.metadata.at(2), view.metadata.at(4));
   };
   // The files have "not validated" there.
-  const auto unjudged = world.follower->blocks().ReadAny(0, 3, 1 << 20).value();
-  ASSERT_EQ(unjudged.size(), 4U);
-  for (const base::Bytes& block : unjudged) {
+  const auto unvalidated = world.committer->blocks().ReadAny(0, 3, 1 << 20).value();
+  ASSERT_EQ(unvalidated.size(), 4U);
+  for (const base::Bytes& block : unvalidated) {
     EXPECT_EQ(slots(block), std::pair(base::ByteView(), base::ByteView()));
   }
-  EXPECT_EQ(world.follower->blocks().Read(2).error().code, base::ErrorCode::kNotFound);
+  EXPECT_EQ(world.committer->blocks().Read(2).error().code, base::ErrorCode::kNotFound);
 
   world.folder.refuses = false;
   ASSERT_TRUE(world.Reaches(4));
-  const auto judged = world.follower->blocks().ReadAny(0, 3, 1 << 20).value();
-  ASSERT_EQ(judged.size(), 4U);
+  const auto validated = world.committer->blocks().ReadAny(0, 3, 1 << 20).value();
+  ASSERT_EQ(validated.size(), 4U);
   for (std::uint64_t number = 0; number < 4; ++number) {
-    EXPECT_TRUE(world.follower->blocks().Read(number).value() == judged[number]);
-    const auto [codes, commit_hash] = slots(judged[number]);
+    EXPECT_TRUE(world.committer->blocks().Read(number).value() == validated[number]);
+    const auto [codes, commit_hash] = slots(validated[number]);
     state::BlockChanges changes;
     changes.number = number;
     changes.codes = codes;
@@ -200,12 +200,12 @@ TEST(FollowerTest, GivesBlocksWithWhatItKnowsAndWithoutClaimsOfOthers) {
   }
 }
 
-TEST(FollowerTest, ARunHasValidatedBlocksWithTheirResults) {
-  FollowerWorld world("state");
+TEST(CommitterTest, ARunHasValidatedBlocksWithTheirResults) {
+  CommitterWorld world("state");
   world.Start();
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
-  const JudgedBlocks blocks = world.follower->blocks().Until(world.golden->blocks().size() - 1);
+  const ValidatedBlocks blocks = world.committer->blocks().Until(world.golden->blocks().size() - 1);
   std::size_t runs = 0;
   std::uint64_t next = 0;
   for (; next < blocks.height(); ++runs) {
@@ -216,16 +216,16 @@ TEST(FollowerTest, ARunHasValidatedBlocksWithTheirResults) {
   }
   EXPECT_LT(runs, blocks.height() / 2);
   EXPECT_EQ(blocks.ReadRun(next, next, ledger::kRunBytes).error().code, base::ErrorCode::kNotFound);
-  const JudgedBlocks without_state(world.ledger->reader(), nullptr, blocks.height());
+  const ValidatedBlocks without_state(world.ledger->reader(), nullptr, blocks.height());
   EXPECT_EQ(without_state.ReadRun(0, 2, ledger::kRunBytes).error().code, base::ErrorCode::kUnavailable);
 }
 
 // What somebody reads for minutes neither changes nor holds up blocks.
-TEST(FollowerTest, GivesTheStateOfOneMoment) {
-  FollowerWorld world("state");
+TEST(CommitterTest, GivesTheStateOfOneMoment) {
+  CommitterWorld world("state");
   world.Start();
-  EXPECT_FALSE(world.follower->blocks().AtOneMoment());
-  const auto read = [](const JudgedBlocks& blocks) {
+  EXPECT_FALSE(world.committer->blocks().AtOneMoment());
+  const auto read = [](const ValidatedBlocks& blocks) {
     std::string all;
     EXPECT_TRUE(blocks.state()->ScanAll([&](base::ByteView name_space, base::ByteView key, const auto& value) {
       all += fmt::format("{}/{}={} ", name_space, key, base::ToHex(value.value));
@@ -236,18 +236,18 @@ TEST(FollowerTest, GivesTheStateOfOneMoment) {
   constexpr std::size_t kFirst = 6;
   world.Commit(kFirst);
   world.Run();
-  const JudgedBlocks moment = world.follower->blocks().AtOneMoment().value();
+  const ValidatedBlocks moment = world.committer->blocks().AtOneMoment().value();
   const std::string before = read(moment);
   EXPECT_EQ(moment.height(), kFirst);
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
   EXPECT_EQ(read(moment), before);
   EXPECT_EQ(moment.Read(kFirst).error().code, base::ErrorCode::kNotFound);
-  EXPECT_NE(read(world.follower->blocks()), before);
+  EXPECT_NE(read(world.committer->blocks()), before);
 }
 
-TEST(FollowerTest, LogsWhosePolicyHasFailed) {
-  FollowerWorld world("policies");
+TEST(CommitterTest, LogsWhosePolicyHasFailed) {
+  CommitterWorld world("policies");
   world.Start();
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
@@ -265,35 +265,35 @@ TEST(FollowerTest, LogsWhosePolicyHasFailed) {
   EXPECT_THAT(world.log.With("transaction 12.1 "), ::testing::IsEmpty());
 }
 
-TEST(FollowerTest, CountsWhatBecameOfTransactions) {
-  FollowerWorld world("state");
+TEST(CommitterTest, CountsWhatBecameOfTransactions) {
+  CommitterWorld world("state");
   world.Start();
   world.CommitAll();
   const std::uint64_t height = world.golden->blocks().size();
   ASSERT_TRUE(world.Reaches(height));
   const std::map<std::string, std::uint64_t> recorded = {
       {"VALID", 170}, {"MVCC_READ_CONFLICT", 23}, {"PHANTOM_READ_CONFLICT", 24}, {"ENDORSEMENT_POLICY_FAILURE", 3}};
-  EXPECT_EQ(world.follower->status().codes.first_block, 0U);
-  EXPECT_EQ(world.follower->status().codes.transactions, recorded);
-  world.follower->Rebuild("somebody wants it");
-  ASSERT_TRUE(world.scheduler.RunUntil([&] { return world.follower->height() < height; }, std::chrono::minutes(1)));
+  EXPECT_EQ(world.committer->status().codes.first_block, 0U);
+  EXPECT_EQ(world.committer->status().codes.transactions, recorded);
+  world.committer->Rebuild("somebody wants it");
+  ASSERT_TRUE(world.scheduler.RunUntil([&] { return world.committer->height() < height; }, std::chrono::minutes(1)));
   ASSERT_TRUE(world.Reaches(height));
-  EXPECT_EQ(world.follower->status().codes.transactions, recorded);
+  EXPECT_EQ(world.committer->status().codes.transactions, recorded);
   world.Start();
   ASSERT_TRUE(world.Reaches(height));
-  EXPECT_EQ(world.follower->status().codes.first_block, height);
-  EXPECT_TRUE(world.follower->status().codes.transactions.empty());
+  EXPECT_EQ(world.committer->status().codes.first_block, height);
+  EXPECT_TRUE(world.committer->status().codes.transactions.empty());
 }
 
-TEST(FollowerTest, KnowsWhichCollectionsThereAre) {
-  FollowerWorld world("state");
+TEST(CommitterTest, KnowsWhichCollectionsThereAre) {
+  CommitterWorld world("state");
   world.Start();
   world.CommitAll();
   const std::uint64_t height = world.golden->blocks().size();
   ASSERT_TRUE(world.Reaches(height));
   const auto undefined = [&](const char* chaincode, const char* collection) {
     std::optional<bool> outcome;
-    const auto look_up = LooksUndefined(*world.follower, world.config.database, chaincode, collection, height,
+    const auto look_up = LooksUndefined(*world.committer, world.config.database, chaincode, collection, height,
                                         [&](bool result) { outcome = result; });
     world.Run();
     return outcome.value();
@@ -303,28 +303,28 @@ TEST(FollowerTest, KnowsWhichCollectionsThereAre) {
   EXPECT_FALSE(undefined("_lifecycle", "_implicit_org_Org1MSP"));
   EXPECT_TRUE(undefined("S2", "another"));
   EXPECT_TRUE(undefined("another", "c"));
-  EXPECT_FALSE(LooksUndefined(*world.follower, world.config.database, "another", "c", height + 1, [](bool) {}));
+  EXPECT_FALSE(LooksUndefined(*world.committer, world.config.database, "another", "c", height + 1, [](bool) {}));
 }
 
-TEST(FollowerTest, GoesOnWhenTheDiskTakesTheStateAgain) {
-  FollowerWorld world("state");
+TEST(CommitterTest, GoesOnWhenTheDiskTakesTheStateAgain) {
+  CommitterWorld world("state");
   world.folder.refuses = true;
   world.Start();
   world.CommitAll();
   world.scheduler.RunFor(std::chrono::seconds(5));
   EXPECT_EQ(world.ledger->height(), world.golden->blocks().size());
-  EXPECT_EQ(world.follower->status().state, FollowerState::kFailing);
-  EXPECT_EQ(world.follower->status().reason, "no state today");
-  EXPECT_TRUE(world.follower->status().is_trouble());
+  EXPECT_EQ(world.committer->status().state, CommitterState::kFailing);
+  EXPECT_EQ(world.committer->status().reason, "no state today");
+  EXPECT_TRUE(world.committer->status().is_trouble());
   world.folder.refuses = false;
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
-  EXPECT_EQ(world.follower->status().state, FollowerState::kCurrent);
-  EXPECT_EQ(world.follower->status().reason, "");
+  EXPECT_EQ(world.committer->status().state, CommitterState::kCurrent);
+  EXPECT_EQ(world.committer->status().reason, "");
   EXPECT_EQ(world.Compare(), "");
 }
 
-TEST(FollowerTest, BuildsADamagedStateAnew) {
-  FollowerWorld world("state");
+TEST(CommitterTest, BuildsADamagedStateAnew) {
+  CommitterWorld world("state");
   world.Start();
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
@@ -339,9 +339,9 @@ TEST(FollowerTest, BuildsADamagedStateAnew) {
 }
 
 // The ledger was removed and is that of another channel of the same name, or is shorter than it was.
-TEST(FollowerTest, BuildsTheStateOfAnotherChainAnew) {
+TEST(CommitterTest, BuildsTheStateOfAnotherChainAnew) {
   for (const std::size_t blocks : {3, 1000}) {
-    FollowerWorld world("state");
+    CommitterWorld world("state");
     world.Start();
     world.Commit(10);
     ASSERT_TRUE(world.Reaches(10));
@@ -353,14 +353,14 @@ TEST(FollowerTest, BuildsTheStateOfAnotherChainAnew) {
     world.scheduler.RunFor(std::chrono::seconds(1));
     world.folder.refuses = false;
     ASSERT_TRUE(world.scheduler.RunUntil(
-        [&] { return world.folder.removals == 1 && world.follower->height() == world.next_commit; },
+        [&] { return world.folder.removals == 1 && world.committer->height() == world.next_commit; },
         std::chrono::minutes(1)));
     EXPECT_EQ(world.Compare(), "");
   }
 }
 
-TEST(FollowerTest, StopsWhereTheOutcomeIsNotDefined) {
-  FollowerWorld world("state");
+TEST(CommitterTest, StopsWhereTheOutcomeIsNotDefined) {
+  CommitterWorld world("state");
   world.Start();
   world.Commit(5);
   ASSERT_TRUE(world.Reaches(5));
@@ -371,16 +371,16 @@ TEST(FollowerTest, StopsWhereTheOutcomeIsNotDefined) {
   world.CommitNext(base::Bytes(ledger::SerializeBlock(view)));
   world.Run();
   EXPECT_EQ(world.ledger->height(), 6U);
-  EXPECT_EQ(world.follower->height(), 5U);
-  const FollowerStatus status = world.follower->status();
-  EXPECT_EQ(status.state, FollowerState::kStopped);
+  EXPECT_EQ(world.committer->height(), 5U);
+  const CommitterStatus status = world.committer->status();
+  EXPECT_EQ(status.state, CommitterState::kStopped);
   EXPECT_THAT(status.reason, HasSubstr("from block 5 on: block 5, transaction 0"));
-  EXPECT_TRUE(world.follower->blocks().Read(4));
+  EXPECT_TRUE(world.committer->blocks().Read(4));
   EXPECT_EQ(world.metrics.Snapshot().at("grapevine_judgement_trouble{channel=\"mychannel\"}"), 1);
 }
 
-TEST(FollowerTest, JudgesNothingWithoutTheGenesisBlock) {
-  FollowerWorld world("state");
+TEST(CommitterTest, ValidatesNothingWithoutTheGenesisBlock) {
+  CommitterWorld world("state");
   const auto first = ledger::ParseBlock(world.golden->blocks()[3]).value();
   world.start = {.first_block = 3, .previous_hash = std::string(first.header.previous_hash)};
   world.Start();
@@ -388,14 +388,14 @@ TEST(FollowerTest, JudgesNothingWithoutTheGenesisBlock) {
   world.Commit(2);
   world.Run();
   EXPECT_EQ(world.ledger->height(), 5U);
-  EXPECT_EQ(world.follower->height(), 0U);
-  EXPECT_EQ(world.follower->status().state, FollowerState::kNotJudged);
-  EXPECT_FALSE(world.follower->status().is_trouble());
-  EXPECT_THAT(world.follower->status().reason, HasSubstr("join with the genesis block"));
+  EXPECT_EQ(world.committer->height(), 0U);
+  EXPECT_EQ(world.committer->status().state, CommitterState::kNotValidated);
+  EXPECT_FALSE(world.committer->status().is_trouble());
+  EXPECT_THAT(world.committer->status().reason, HasSubstr("join with the genesis block"));
 }
 
-TEST(FollowerTest, SaysForHowLongItCatchesUp) {
-  FollowerWorld world("large");
+TEST(CommitterTest, SaysForHowLongItCatchesUp) {
+  CommitterWorld world("large");
   world.config.max_group_blocks = 1;
   world.folder.refuses = true;
   world.Start();
@@ -403,8 +403,8 @@ TEST(FollowerTest, SaysForHowLongItCatchesUp) {
   world.scheduler.RunFor(std::chrono::milliseconds(500));
   world.folder.refuses = false;
   ASSERT_TRUE(world.Reaches(100));
-  const FollowerStatus status = world.follower->status();
-  EXPECT_EQ(status.state, FollowerState::kBuilding);
+  const CommitterStatus status = world.committer->status();
+  EXPECT_EQ(status.state, CommitterState::kBuilding);
   ASSERT_TRUE(status.time_left);
   const base::SteadyTime begin = world.scheduler.Now();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
@@ -413,14 +413,14 @@ TEST(FollowerTest, SaysForHowLongItCatchesUp) {
 }
 
 // Every operation of the disk fails once in the middle, and the process or the machine dies with it.
-TEST(FollowerTest, ComesToTheSameStateAfterACrashAtAnyMoment) {
-  const auto work = [](FollowerWorld& world) {
+TEST(CommitterTest, ComesToTheSameStateAfterACrashAtAnyMoment) {
+  const auto work = [](CommitterWorld& world) {
     if (!world.Start()) return;
     const std::uint64_t end = world.golden->blocks().size();
-    while (!world.disk.crashed() && world.follower->height() < end) {
+    while (!world.disk.crashed() && world.committer->height() < end) {
       world.Commit(2);
       if (!world.scheduler.RunUntil(
-              [&] { return world.disk.crashed() || world.follower->height() == world.next_commit; },
+              [&] { return world.disk.crashed() || world.committer->height() == world.next_commit; },
               std::chrono::minutes(10))) {
         return;
       }
@@ -428,14 +428,14 @@ TEST(FollowerTest, ComesToTheSameStateAfterACrashAtAnyMoment) {
   };
   std::uint64_t operations = 0;
   {
-    FollowerWorld world("policies");
+    CommitterWorld world("policies");
     work(world);
     operations = world.disk.operations();
   }
   ASSERT_GT(operations, 50U);
   for (const std::uint64_t seed : grapevine::testing::Seeds(40)) {
     SCOPED_TRACE(fmt::format("GRAPEVINE_SEED={}", seed));
-    FollowerWorld world("policies");
+    CommitterWorld world("policies");
     world.random = base::Random(seed);
     for (int crashes = 0; crashes < 3; ++crashes) {
       world.disk.CrashAt(world.disk.operations() + 1 + world.random.Below(operations / 2));
@@ -443,13 +443,13 @@ TEST(FollowerTest, ComesToTheSameStateAfterACrashAtAnyMoment) {
       world.Crash(static_cast<simulation::Unsynced>(world.random.Below(3)));
     }
     work(world);
-    ASSERT_EQ(world.follower->height(), world.golden->blocks().size()) << world.follower->status().reason;
+    ASSERT_EQ(world.committer->height(), world.golden->blocks().size()) << world.committer->status().reason;
     ASSERT_EQ(world.Compare(), "");
   }
 }
 
-TEST(FollowerTest, PausesBrieflyAgainAfterItHasRecovered) {
-  FollowerWorld world("state");
+TEST(CommitterTest, PausesBrieflyAgainAfterItHasRecovered) {
+  CommitterWorld world("state");
   world.folder.refuses = true;
   world.Start();
   world.Commit(10);
@@ -457,45 +457,45 @@ TEST(FollowerTest, PausesBrieflyAgainAfterItHasRecovered) {
   world.folder.refuses = false;
   ASSERT_TRUE(world.Reaches(10));
   world.folder.refuses = true;
-  world.follower->Rebuild("a test wants it");
+  world.committer->Rebuild("a test wants it");
   world.scheduler.RunFor(std::chrono::milliseconds(50));
-  EXPECT_EQ(world.follower->status().state, FollowerState::kBuilding) << "a single failure is no trouble yet";
+  EXPECT_EQ(world.committer->status().state, CommitterState::kBuilding) << "a single failure is no trouble yet";
   world.folder.refuses = false;
   world.scheduler.RunFor(std::chrono::seconds(5));
-  EXPECT_EQ(world.follower->height(), 10U);
+  EXPECT_EQ(world.committer->height(), 10U);
 }
 
-TEST(FollowerTest, IsBuiltAnewInTheMiddleOfItsWork) {
-  FollowerWorld world("state");
+TEST(CommitterTest, IsBuiltAnewInTheMiddleOfItsWork) {
+  CommitterWorld world("state");
   world.config.max_group_blocks = 1;
   world.Start();
   world.CommitAll();
   for (const std::uint64_t height : {5, 10}) {
     ASSERT_TRUE(world.Reaches(height));
-    world.follower->Rebuild("a test wants it");
+    world.committer->Rebuild("a test wants it");
   }
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
   EXPECT_EQ(world.Compare(), "");
 }
 
 // Else the state would be opened twice, which a real disk refuses.
-TEST(FollowerTest, BuildingAnewEndsAnEarlierPause) {
-  FollowerWorld world("state");
+TEST(CommitterTest, BuildingAnewEndsAnEarlierPause) {
+  CommitterWorld world("state");
   world.folder.refuses = true;
   world.Start();
   world.Commit(10);
   world.scheduler.RunFor(std::chrono::minutes(1));
   world.folder.refuses = false;
-  world.follower->Rebuild("a test wants it");
+  world.committer->Rebuild("a test wants it");
   ASSERT_TRUE(world.Reaches(10));
   const int openings = world.folder.openings;
   world.scheduler.RunFor(std::chrono::minutes(1));
   EXPECT_EQ(world.folder.openings, openings);
 }
 
-// Nothing is read ahead for ever: what was judged makes place.
-TEST(FollowerTest, ReadsAheadWithinItsBoundsAgainAndAgain) {
-  FollowerWorld world("state");
+// Nothing is read ahead for ever: what was validated makes place.
+TEST(CommitterTest, ReadsAheadWithinItsBoundsAgainAndAgain) {
+  CommitterWorld world("state");
   world.config.max_ahead_bytes = 1;  // one block
   world.config.max_read_bytes = 1;
   world.Start();
@@ -504,8 +504,8 @@ TEST(FollowerTest, ReadsAheadWithinItsBoundsAgainAndAgain) {
   EXPECT_EQ(world.Compare(), "");
 }
 
-TEST(FollowerTest, LogsEachBlockInFabricsWordsAndRationsOnlyOldOnes) {
-  FollowerWorld world("state");
+TEST(CommitterTest, LogsEachBlockInFabricsWordsAndRationsOnlyOldOnes) {
+  CommitterWorld world("state");
   world.config.near_blocks = 2;
   world.Start();
   world.CommitAll();
@@ -521,11 +521,11 @@ TEST(FollowerTest, LogsEachBlockInFabricsWordsAndRationsOnlyOldOnes) {
   }
   world.log.lines.clear();
   world.log.admits = false;
-  world.follower->Rebuild("a test");
+  world.committer->Rebuild("a test");
   ASSERT_TRUE(world.Reaches(height));
   EXPECT_THAT(world.log.lines, ::testing::ElementsAre(HasSubstr(fmt::format("block [{}]", height - 2)),
                                                       HasSubstr(fmt::format("block [{}]", height - 1))));
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,4 +1,4 @@
-// A follower in virtual time on a simulated disk, with a recorded chain that Fabric peers have judged.
+// A committer in virtual time on a simulated disk, with a recorded chain that Fabric peers have validated.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@
 #include "support/paths.h"
 #include "validation/golden_folder.h"
 
-namespace grapevine::follower::testing {
+namespace grapevine::committer::testing {
 
 inline const validation::testing::GoldenFolder& Golden(const std::string& name) {
   static std::map<std::string, validation::testing::GoldenFolder> folders;
@@ -31,9 +31,9 @@ inline const validation::testing::GoldenFolder& Golden(const std::string& name) 
   return folders.emplace(name, grapevine::testing::TestData() / "validation" / name).first->second;
 }
 
-class FollowerWorld {
+class CommitterWorld {
  public:
-  explicit FollowerWorld(const std::string& chain) : golden(&Golden(chain)) { config.database = golden->database(); }
+  explicit CommitterWorld(const std::string& chain) : golden(&Golden(chain)) { config.database = golden->database(); }
 
   // Opens the ledger and follows it, as a node that starts. False if the disk crashes meanwhile.
   bool Start() {
@@ -43,13 +43,13 @@ class FollowerWorld {
     if (!opened && disk.crashed()) return false;
     ledger = std::move(opened).value();
     next_commit = ledger->height();
-    follower = std::make_unique<Follower>(environment(), *ledger, folder, "mychannel", config);
+    committer = std::make_unique<Committer>(environment(), *ledger, folder, "mychannel", config);
     return true;
   }
   // As the process dying: jobs that run do not end.
   void Stop() {
     commits.clear();
-    follower.reset();
+    committer.reset();
     ledger.reset();
     process->executor.Crash();
     process->workers.Crash();
@@ -67,7 +67,7 @@ class FollowerWorld {
   void Commit(std::size_t count) {
     for (std::size_t i = 0; i < count && next_commit < golden->blocks().size(); ++i) {
       commits.push_back(ledger->Commit(golden->blocks()[next_commit++], [this](const base::Result<void>& stored) {
-        if (stored) follower->HeightChanged();
+        if (stored) committer->HeightChanged();
       }));
     }
   }
@@ -75,7 +75,7 @@ class FollowerWorld {
   void CommitNext(const base::Bytes& block) {
     commits.push_back(ledger->Commit(block, [this](const base::Result<void>& stored) {
       ASSERT_TRUE(stored) << stored.error().message;
-      follower->HeightChanged();
+      committer->HeightChanged();
     }));
   }
   // All of the ledger is gone, but not the state.
@@ -89,7 +89,7 @@ class FollowerWorld {
   }
 
   bool Reaches(std::uint64_t height) {
-    return scheduler.RunUntil([&] { return follower->height() >= height; }, std::chrono::minutes(10));
+    return scheduler.RunUntil([&] { return committer->height() >= height; }, std::chrono::minutes(10));
   }
   void Run() { ASSERT_TRUE(scheduler.RunUntilQuiescent(std::chrono::minutes(10))); }
 
@@ -97,7 +97,7 @@ class FollowerWorld {
   std::string Compare() {
     auto opened = disk.OpenIndex("state").value();
     state::StateStore store(*opened);
-    for (std::uint64_t number = start.first_block; number < follower->height(); ++number) {
+    for (std::uint64_t number = start.first_block; number < committer->height(); ++number) {
       const auto verdict = store.VerdictOf(number).value();
       if (!verdict) return fmt::format("block {} is not judged", number);
       state::BlockChanges changes;
@@ -106,7 +106,7 @@ class FollowerWorld {
       changes.commit_hash = verdict->commit_hash;
       if (auto difference = golden->Compare(changes); !difference.empty()) return difference;
     }
-    if (follower->height() < golden->blocks().size()) return {};
+    if (committer->height() < golden->blocks().size()) return {};
     return golden->CompareFinalState(store);
   }
 
@@ -127,13 +127,13 @@ class FollowerWorld {
   base::Metrics metrics;
   simulation::SimulatedDisk disk;
   SimulatedStateFolder folder{disk};
-  FollowerConfig config;
+  CommitterConfig config;
   ledger::ChainStart start;  // of a new ledger
   std::unique_ptr<base::KeyValueIndex> index;
   std::unique_ptr<ledger::Ledger> ledger;
-  std::unique_ptr<Follower> follower;
+  std::unique_ptr<Committer> committer;
   std::vector<base::Handle> commits;
   std::uint64_t next_commit = 0;
 };
 
-}  // namespace grapevine::follower::testing
+}  // namespace grapevine::committer::testing

@@ -1,12 +1,12 @@
-// The base of the judged states that tests write down: no blocks, and the keys that a test puts into memory.
+// The base of the validated states that tests write down: no blocks, and the keys that a test puts into memory.
 #pragma once
 
 #include "committer/state_view.h"
 #include "state/memory_state.h"
 
-namespace grapevine::follower::testing {
+namespace grapevine::committer::testing {
 
-class EmptyState : public JudgedState {
+class EmptyState : public StateView {
  public:
   state::MemoryState memory;
 
@@ -25,8 +25,8 @@ class EmptyState : public JudgedState {
   std::uint64_t first_block() const override { return 0; }
   const SnapshotInfo* beginning() const override { return nullptr; }
   // The state must outlive the result, and a test does not change it meanwhile.
-  base::Result<std::shared_ptr<const JudgedState>> Freeze() const override {
-    return std::shared_ptr<const JudgedState>(std::shared_ptr<void>(), this);
+  base::Result<std::shared_ptr<const StateView>> Freeze() const override {
+    return std::shared_ptr<const StateView>(std::shared_ptr<void>(), this);
   }
   base::Result<base::Bytes> Read(std::uint64_t) const override { return NoBlock(); }
   base::Result<base::Bytes> ReadByHash(base::ByteView) const override { return NoBlock(); }
@@ -43,4 +43,4 @@ class EmptyState : public JudgedState {
   static std::unexpected<base::Error> NoBlock() { return base::Fail(base::ErrorCode::kNotFound, "no such block"); }
 };
 
-}  // namespace grapevine::follower::testing
+}  // namespace grapevine::committer::testing

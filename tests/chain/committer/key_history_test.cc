@@ -4,15 +4,15 @@
 
 #include "committer/committer_world.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
 TEST(KeyHistoryTest, SaysWhetherItIsComplete) {
-  testing::FollowerWorld world("state");
+  testing::CommitterWorld world("state");
   world.Start();
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
-  const JudgedBlocks blocks = world.follower->blocks();
+  const ValidatedBlocks blocks = world.committer->blocks();
   const auto read = [&](const KeyHistoryLimits& limits) { return ReadKeyHistory(blocks, "s", "a", limits).value(); };
   const validation::KeyHistory whole = read({});
   const std::size_t count = whole.changes.size();
@@ -27,4 +27,4 @@ TEST(KeyHistoryTest, SaysWhetherItIsComplete) {
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

@@ -1,4 +1,4 @@
-// A follower's world state on a simulated disk.
+// A committer's world state on a simulated disk.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,7 @@
 #include "committer/state_folder.h"
 #include "simulation/simulated_disk.h"
 
-namespace grapevine::follower::testing {
+namespace grapevine::committer::testing {
 
 class SimulatedStateFolder final : public StateFolder {
  public:
@@ -40,4 +40,4 @@ class SimulatedStateFolder final : public StateFolder {
   simulation::SimulatedDisk& disk_;
 };
 
-}  // namespace grapevine::follower::testing
+}  // namespace grapevine::committer::testing

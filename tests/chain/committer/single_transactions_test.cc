@@ -6,7 +6,7 @@
 #include "committer/committer_world.h"
 #include "validation/parsed_block.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
 class SingleTransactions : public ::testing::Test {
@@ -31,7 +31,7 @@ class SingleTransactions : public ::testing::Test {
     for (const state::NamespaceSet& set : transaction.results->namespaces) {
       for (const state::KeyWrite& write : set.writes) {
         const auto first = std::ranges::find(set.writes, write.key, &state::KeyWrite::key);
-        const auto changes = world_.follower->blocks().ReadChanges(set.name, write.key, {&version, 1}).value();
+        const auto changes = world_.committer->blocks().ReadChanges(set.name, write.key, {&version, 1}).value();
         EXPECT_EQ(changes.at(0).transaction_id, transaction.id);
         EXPECT_EQ(changes.at(0).value, first->is_delete ? std::nullopt : std::optional(std::string(first->value)));
         ++writes;
@@ -40,7 +40,7 @@ class SingleTransactions : public ::testing::Test {
     return writes;
   }
 
-  testing::FollowerWorld world_{"state"};
+  testing::CommitterWorld world_{"state"};
 };
 
 TEST_F(SingleTransactions, EveryWriteIsFoundAsInItsParsedBlock) {
@@ -61,7 +61,7 @@ TEST_F(SingleTransactions, EveryWriteIsFoundAsInItsParsedBlock) {
 }
 
 TEST_F(SingleTransactions, AHistoryNeedsNoWholeBlock) {
-  const JudgedBlocks blocks = world_.follower->blocks();
+  const ValidatedBlocks blocks = world_.committer->blocks();
   const auto versions = blocks.VersionsOf("s", "a", 1).value();
   std::string block_key("mychannel\0n", 11);
   ledger::AppendOrderPreserving(block_key, versions.at(0).block);
@@ -73,7 +73,7 @@ TEST_F(SingleTransactions, AHistoryNeedsNoWholeBlock) {
 }
 
 TEST_F(SingleTransactions, TheHashesOfABlockNeedOnlyItsHeaderAndAreNeverWrong) {
-  const JudgedBlocks blocks = world_.follower->blocks();
+  const ValidatedBlocks blocks = world_.committer->blocks();
   const std::uint64_t last = blocks.height() - 1;
   const auto header = ledger::ParseBlock(world_.golden->blocks().back()).value().header;
   const std::string path = "chains/mychannel/blockfile_000000";
@@ -95,7 +95,7 @@ TEST_F(SingleTransactions, TheHashesOfABlockNeedOnlyItsHeaderAndAreNeverWrong) {
 }
 
 TEST_F(SingleTransactions, TheBlockIsReadIfThePlaceOfATransactionIsWrong) {
-  const JudgedBlocks blocks = world_.follower->blocks();
+  const ValidatedBlocks blocks = world_.committer->blocks();
   const auto versions = blocks.VersionsOf("s", "a", 1).value();
   const validation::KeyChange expected = blocks.ReadChanges("s", "a", versions).value().at(0);
   for (const std::string& place : {std::string("\0\0\x05", 3), std::string("\xff"), std::string("\x09\x01\x01")}) {
@@ -111,4 +111,4 @@ TEST_F(SingleTransactions, TheBlockIsReadIfThePlaceOfATransactionIsWrong) {
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

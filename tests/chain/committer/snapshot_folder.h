@@ -12,7 +12,7 @@
 #include "base/files.h"
 #include "support/paths.h"
 
-namespace grapevine::follower::testing {
+namespace grapevine::committer::testing {
 
 using SnapshotContent = std::map<std::string, std::string>;
 
@@ -37,4 +37,4 @@ inline SnapshotContent RecordedSnapshot(const std::string& chain) {
   return content;
 }
 
-}  // namespace grapevine::follower::testing
+}  // namespace grapevine::committer::testing

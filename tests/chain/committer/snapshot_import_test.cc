@@ -14,29 +14,29 @@
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
 using testing::FilesIn;
-using testing::FollowerWorld;
+using testing::CommitterWorld;
 using ::testing::HasSubstr;
 using testing::RecordedSnapshot;
 
-// Where a peer that has judged the blocks below `height` has written its snapshot.
-std::unique_ptr<FollowerWorld> MakeSnapshotAt(const std::string& chain, std::uint64_t height) {
-  auto world = std::make_unique<FollowerWorld>(chain);
+// Where a peer that has validated the blocks below `height` has written its snapshot.
+std::unique_ptr<CommitterWorld> MakeSnapshotAt(const std::string& chain, std::uint64_t height) {
+  auto world = std::make_unique<CommitterWorld>(chain);
   world->Start();
   world->Commit(height);
   EXPECT_TRUE(world->Reaches(height));
   EXPECT_TRUE(world->disk.MakeFolder("snapshot"));
   const auto info =
-      WriteSnapshot(world->disk, "snapshot", "mychannel", world->config.database, world->follower->blocks());
+      WriteSnapshot(world->disk, "snapshot", "mychannel", world->config.database, world->committer->blocks());
   EXPECT_TRUE(info) << info.error().message;
   return world;
 }
 
 // `world` has no ledger yet.
-void BeginWith(FollowerWorld& maker, FollowerWorld& world) {
+void BeginWith(CommitterWorld& maker, CommitterWorld& world) {
   const SnapshotSource snapshot{.files = &maker.disk, .folder = "snapshot"};
   const SnapshotInfo info = ReadSnapshotInfo(snapshot).value();
   world.folder.beginning = snapshot;
@@ -50,20 +50,20 @@ TEST_P(SnapshotImportTest, GoesOnAsIfAllBlocksWereThere) {
   for (const std::size_t height : {std::size_t{1}, all / 3, 2 * all / 3, all - 1}) {
     SCOPED_TRACE(height);
     const auto maker = MakeSnapshotAt(GetParam(), height);
-    FollowerWorld world(GetParam());
+    CommitterWorld world(GetParam());
     BeginWith(*maker, world);
     world.Start();
-    ASSERT_TRUE(world.Reaches(height)) << world.follower->status().reason;
-    EXPECT_FALSE(world.follower->has_block());
-    EXPECT_EQ(world.follower->config()->sequence(), maker->follower->config()->sequence());
-    EXPECT_EQ(world.follower->config_number(), maker->follower->config_number());
+    ASSERT_TRUE(world.Reaches(height)) << world.committer->status().reason;
+    EXPECT_FALSE(world.committer->has_block());
+    EXPECT_EQ(world.committer->config()->sequence(), maker->committer->config()->sequence());
+    EXPECT_EQ(world.committer->config_number(), maker->committer->config_number());
     world.CommitAll();
-    ASSERT_TRUE(world.Reaches(all)) << world.follower->status().reason;
+    ASSERT_TRUE(world.Reaches(all)) << world.committer->status().reason;
     EXPECT_EQ(world.Compare(), "");
 
     // And its own snapshot is that of peers that have all blocks.
     ASSERT_TRUE(world.disk.MakeFolder("snapshot"));
-    ASSERT_TRUE(WriteSnapshot(world.disk, "snapshot", "mychannel", world.config.database, world.follower->blocks()));
+    ASSERT_TRUE(WriteSnapshot(world.disk, "snapshot", "mychannel", world.config.database, world.committer->blocks()));
     const auto written = FilesIn(world.disk, "snapshot");
     for (const auto& [name, content] : RecordedSnapshot(GetParam())) {
       EXPECT_TRUE(written.contains(name) && written.at(name) == content) << name;
@@ -89,26 +89,26 @@ TEST(SnapshotBeginningTest, AnIdThatOnlyTheSnapshotHasIsStillTaken) {
   });
   ASSERT_NE(repeats, blocks.end());
   const auto maker = MakeSnapshotAt("malformed", static_cast<std::uint64_t>(repeats - blocks.begin()));
-  FollowerWorld world("malformed");
+  CommitterWorld world("malformed");
   BeginWith(*maker, world);
   world.Start();
   world.Commit(1);
-  ASSERT_TRUE(world.Reaches(maker->follower->height() + 1)) << world.follower->status().reason;
-  EXPECT_TRUE(world.follower->status().codes.transactions.contains("DUPLICATE_TXID"));
+  ASSERT_TRUE(world.Reaches(maker->committer->height() + 1)) << world.committer->status().reason;
+  EXPECT_TRUE(world.committer->status().codes.transactions.contains("DUPLICATE_TXID"));
   EXPECT_EQ(world.Compare(), "");
 }
 
 TEST(SnapshotBeginningTest, ItsIdsAreKnownToFrozenStatesAndAfterARestart) {
   const auto maker = MakeSnapshotAt("state", 20);
-  FollowerWorld world("state");
+  CommitterWorld world("state");
   BeginWith(*maker, world);
   const std::string id = ledger::TransactionId(ledger::ParseBlock(world.golden->blocks()[5]).value().transactions[0]);
   for (const char* start : {"first start", "second start"}) {
     SCOPED_TRACE(start);
     world.Start();
     world.CommitAll();
-    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
-    const auto frozen = world.follower->blocks().Freeze().value();
+    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
+    const auto frozen = world.committer->blocks().Freeze().value();
     EXPECT_TRUE(frozen->HasTransaction(id).value());
     EXPECT_FALSE(frozen->HasTransaction("unknown").value());
     EXPECT_THAT(frozen->FindValidated(id).error().message, ::testing::HasSubstr("First available block = [20]"));
@@ -120,7 +120,7 @@ TEST(SnapshotBeginningTest, SurvivesCrashesAndDamage) {
   const auto maker = MakeSnapshotAt("state", 20);
   for (std::uint64_t operation = 1; operation < 40; operation += 3) {
     SCOPED_TRACE(operation);
-    FollowerWorld world("state");
+    CommitterWorld world("state");
     BeginWith(*maker, world);
     world.disk.CrashAt(operation);
     if (world.Start()) {
@@ -130,21 +130,21 @@ TEST(SnapshotBeginningTest, SurvivesCrashesAndDamage) {
     world.Crash(simulation::Unsynced::kScrambled);
     world.Start();
     world.CommitAll();
-    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
+    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
     EXPECT_EQ(world.Compare(), "");
   }
 }
 
 TEST(SnapshotBeginningTest, IsWhereTheStateIsBuiltAnewFrom) {
   const auto maker = MakeSnapshotAt("state", 20);
-  FollowerWorld world("state");
+  CommitterWorld world("state");
   BeginWith(*maker, world);
   world.Start();
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
-  world.follower->Rebuild("a test wants it");
-  EXPECT_EQ(world.follower->height(), 0U);
-  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
+  world.committer->Rebuild("a test wants it");
+  EXPECT_EQ(world.committer->height(), 0U);
+  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
   EXPECT_EQ(world.folder.removals, 1);
   EXPECT_EQ(world.Compare(), "");
 }
@@ -152,7 +152,7 @@ TEST(SnapshotBeginningTest, IsWhereTheStateIsBuiltAnewFrom) {
 // The channel was left, its ledger removed by hand.
 TEST(SnapshotBeginningTest, AnOlderStateMakesRoom) {
   const auto maker = MakeSnapshotAt("state", 20);
-  FollowerWorld world("state");
+  CommitterWorld world("state");
   world.Start();
   world.Commit(10);
   ASSERT_TRUE(world.Reaches(10));
@@ -160,7 +160,7 @@ TEST(SnapshotBeginningTest, AnOlderStateMakesRoom) {
   BeginWith(*maker, world);
   world.Start();
   world.CommitAll();
-  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
+  ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
   EXPECT_EQ(world.Compare(), "");
 }
 
@@ -169,22 +169,22 @@ TEST(SnapshotBeginningTest, TheStateOfAnEarlierLedgerIsNotKept) {
   const auto maker = MakeSnapshotAt("state", 20);
   for (const std::uint64_t height : {20U, 22U}) {
     SCOPED_TRACE(height);
-    FollowerWorld world("state");
+    CommitterWorld world("state");
     world.Start();
     world.Commit(height);
     ASSERT_TRUE(world.Reaches(height));
-    ASSERT_FALSE(ReadKeyHistory(world.follower->blocks(), "s", "a").value().changes.empty());
+    ASSERT_FALSE(ReadKeyHistory(world.committer->blocks(), "s", "a").value().changes.empty());
     world.RemoveLedger();
     BeginWith(*maker, world);
     world.Start();
     world.CommitAll();
-    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
-    const auto history = ReadKeyHistory(world.follower->blocks(), "s", "a");
+    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.committer->status().reason;
+    const auto history = ReadKeyHistory(world.committer->blocks(), "s", "a");
     ASSERT_TRUE(history) << history.error().message;
     EXPECT_FALSE(history->is_complete);
     for (const validation::KeyChange& change : history->changes) EXPECT_GE(change.version.block, 20U);
     const auto early = ledger::ParseBlock(world.golden->blocks()[5]).value();
-    EXPECT_TRUE(world.follower->blocks().HasTransaction(ledger::TransactionId(early.transactions[0])).value());
+    EXPECT_TRUE(world.committer->blocks().HasTransaction(ledger::TransactionId(early.transactions[0])).value());
   }
 }
 
@@ -192,12 +192,12 @@ TEST(SnapshotBeginningTest, TellsWhichFileIsDamaged) {
   const auto maker = MakeSnapshotAt("state", 20);
   auto file = maker->disk.OpenForAppend("snapshot/public_state.data").value();
   ASSERT_TRUE(file->Truncate(file->Size().value() - 1));
-  FollowerWorld world("state");
+  CommitterWorld world("state");
   BeginWith(*maker, world);
   world.Start();
   world.Run();
-  EXPECT_EQ(world.follower->status().state, FollowerState::kStopped);
-  EXPECT_THAT(world.follower->status().reason, HasSubstr("'snapshot/public_state.data' is damaged"));
+  EXPECT_EQ(world.committer->status().state, CommitterState::kStopped);
+  EXPECT_THAT(world.committer->status().reason, HasSubstr("'snapshot/public_state.data' is damaged"));
 }
 
 // The changed file still decodes, so only its hash shows the damage. A second call undoes it.
@@ -211,31 +211,31 @@ void FlipLastBitOf(base::FileSystem& files, const std::string& path) {
 TEST(SnapshotBeginningTest, AChangedFileIsNotImported) {
   const auto maker = MakeSnapshotAt("state", 5);
   FlipLastBitOf(maker->disk, "snapshot/txids.data");
-  FollowerWorld world("state");
+  CommitterWorld world("state");
   BeginWith(*maker, world);
   world.Start();
   world.Run();
-  EXPECT_THAT(world.follower->status().reason, HasSubstr("'snapshot/txids.data' is damaged"));
+  EXPECT_THAT(world.committer->status().reason, HasSubstr("'snapshot/txids.data' is damaged"));
 }
 
 TEST(SnapshotBeginningTest, TheStateStaysUntilItCanBeRebuilt) {
   const auto maker = MakeSnapshotAt("state", 5);
   for (const std::string path : {"snapshot/txids.data", "chains/mychannel/blockfile_000000"}) {
-    FollowerWorld world("state");
+    CommitterWorld world("state");
     BeginWith(*maker, world);
     world.Start();
     world.Commit(2);
     ASSERT_TRUE(world.Reaches(7));
     base::FileSystem& files = path.starts_with("snapshot") ? maker->disk : world.disk;
     FlipLastBitOf(files, path);
-    world.follower->Rebuild("a test wants it");
+    world.committer->Rebuild("a test wants it");
     world.scheduler.RunFor(std::chrono::minutes(1));
     EXPECT_EQ(world.folder.removals, 0);
-    EXPECT_TRUE(world.follower->status().is_trouble());
-    EXPECT_THAT(world.follower->status().reason, HasSubstr("is damaged"));
+    EXPECT_TRUE(world.committer->status().is_trouble());
+    EXPECT_THAT(world.committer->status().reason, HasSubstr("is damaged"));
     FlipLastBitOf(files, path);
     ASSERT_TRUE(world.Reaches(7));
-    EXPECT_EQ(world.follower->status().reason, "");
+    EXPECT_EQ(world.committer->status().reason, "");
   }
 }
 
@@ -307,4 +307,4 @@ TEST_F(SnapshotCopyTest, EndsWhenItIsToldTo) {
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

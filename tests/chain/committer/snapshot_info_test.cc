@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
 TEST(SnapshotInfoTest, DeepNestingIsRefusedWithoutOverflowingTheStack) {
@@ -14,4 +14,4 @@ TEST(SnapshotInfoTest, DeepNestingIsRefusedWithoutOverflowingTheStack) {
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

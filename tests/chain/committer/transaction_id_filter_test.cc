@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
 TEST(TransactionIdFilter, KnowsEveryAddedIdAndFewOthers) {
@@ -39,4 +39,4 @@ TEST(TransactionIdFilter, MayContainAnyIdIfItBeginsInTheMiddleOfAChain) {
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

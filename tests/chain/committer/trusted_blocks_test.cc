@@ -14,15 +14,15 @@
 #include "ledger/block.h"
 #include "validation/ambiguous_chain.h"
 
-namespace grapevine::follower {
+namespace grapevine::committer {
 namespace {
 
 using ::testing::HasSubstr;
 
-class TakenOverChain : public testing::FollowerWorld {
+class TakenOverChain : public testing::CommitterWorld {
  public:
   // The blocks have the codes and commit hashes that Fabric's peers stored.
-  explicit TakenOverChain(const std::string& chain) : FollowerWorld(chain), stored(golden->blocks()) {
+  explicit TakenOverChain(const std::string& chain) : CommitterWorld(chain), stored(golden->blocks()) {
     for (std::size_t number = 1; number < stored.size(); ++number) {
       std::ifstream file(grapevine::testing::TestData() / "validation" / chain /
                          fmt::format("blocks/{}.block", number));
@@ -59,7 +59,7 @@ class TrustedChainTest : public ::testing::TestWithParam<std::string> {};
 TEST_P(TrustedChainTest, GivesFabricsState) {
   TakenOverChain world(GetParam());
   world.TakeOver(world.stored.size());
-  ASSERT_EQ(world.follower->height(), world.stored.size()) << world.follower->status().reason;
+  ASSERT_EQ(world.committer->height(), world.stored.size()) << world.committer->status().reason;
   EXPECT_EQ(world.Compare(), "");
 }
 
@@ -68,7 +68,7 @@ TEST_P(TrustedChainTest, IsValidatedAboveTheTrustedHeight) {
   TakenOverChain world(GetParam());
   world.Forge(world.stored.size() / 2);
   world.TakeOver(world.stored.size() / 2);
-  ASSERT_EQ(world.follower->height(), world.stored.size()) << world.follower->status().reason;
+  ASSERT_EQ(world.committer->height(), world.stored.size()) << world.committer->status().reason;
   EXPECT_EQ(world.Compare(), "");
 }
 
@@ -79,23 +79,23 @@ INSTANTIATE_TEST_SUITE_P(Chains, TrustedChainTest,
 TEST(TrustedBlocksTest, NeedNoSignaturesEvenInARebuild) {
   TakenOverChain world("agreement/idemix-undecided");
   world.TakeOver(world.stored.size());
-  EXPECT_EQ(world.follower->height(), world.stored.size());
-  world.follower->Rebuild("a test");
+  EXPECT_EQ(world.committer->height(), world.stored.size());
+  world.committer->Rebuild("a test");
   world.Run();
-  EXPECT_EQ(world.follower->height(), world.stored.size());
+  EXPECT_EQ(world.committer->height(), world.stored.size());
 
   const std::string note = world.ledger->reader().ReadNote(kTrustedBlocksNote).value();
   ASSERT_TRUE(world.ledger->reader().WriteNote(kTrustedBlocksNote, note.substr(0, note.size() - 2) + "x\n"));
-  world.follower->Rebuild("the record describes another block");
+  world.committer->Rebuild("the record describes another block");
   world.Run();
-  EXPECT_THAT(world.follower->status().reason, HasSubstr("Idemix"));
+  EXPECT_THAT(world.committer->status().reason, HasSubstr("Idemix"));
 }
 
 // The last block begins with a creator whose issuer's key has been replaced.
 TEST(TrustedBlocksTest, AreFollowedByIdemixTransactionsWhoseRefusalsAreLogged) {
   TakenOverChain world("agreement/idemix-policies");
   world.TakeOver(world.stored.size() - 1);
-  ASSERT_EQ(world.follower->height(), world.stored.size()) << world.follower->status().reason;
+  ASSERT_EQ(world.committer->height(), world.stored.size()) << world.committer->status().reason;
   EXPECT_THAT(world.log.With("Idemix"),
               ::testing::ElementsAre(HasSubstr("block 8, transaction 0: creator of MSP Org3MSP: the Idemix proof")));
 }
@@ -114,7 +114,7 @@ TEST(TrustedBlocksTest, AreValidatedIfTheyHaveNoCodes) {
   TakenOverChain world("couch");
   world.stored = world.golden->blocks();
   world.TakeOver(world.stored.size());
-  ASSERT_EQ(world.follower->height(), world.stored.size()) << world.follower->status().reason;
+  ASSERT_EQ(world.committer->height(), world.stored.size()) << world.committer->status().reason;
   EXPECT_EQ(world.Compare(), "");
 }
 
@@ -126,14 +126,14 @@ TEST(TrustedBlocksTest, StopAtACodeThatContradictsTheCommitHash) {
   view.metadata[ledger::kTransactionsFilterSlot] = codes;
   world.stored[2] = base::Bytes(ledger::SerializeBlock(view));
   world.TakeOver(world.stored.size());
-  EXPECT_EQ(world.follower->height(), 2U);
-  EXPECT_EQ(world.follower->status().state, FollowerState::kStopped);
-  EXPECT_THAT(world.follower->status().reason, HasSubstr("block 2 has the commit hash"));
+  EXPECT_EQ(world.committer->height(), 2U);
+  EXPECT_EQ(world.committer->status().state, CommitterState::kStopped);
+  EXPECT_THAT(world.committer->status().reason, HasSubstr("block 2 has the commit hash"));
 
   ASSERT_TRUE(world.disk.Remove(std::string("chains/mychannel/") + kTrustedBlocksNote));
   world.Start();
   world.Run();
-  ASSERT_EQ(world.follower->height(), world.stored.size());
+  ASSERT_EQ(world.committer->height(), world.stored.size());
   EXPECT_EQ(world.Compare(), "");
 }
 
@@ -144,7 +144,7 @@ TEST(TrustedBlocksTest, KeepAnotherCommitHashOnlyWhereCouchDbAllowsTwo) {
     world.config.database = database;
     world.stored = validation::testing::ChainWithOtherHashAt(parting);
     world.TakeOver(world.stored.size());
-    return world.follower->height();
+    return world.committer->height();
   };
   EXPECT_EQ(height_reached(state::StateDatabase::kCouchDb, kAmbiguousBlock), kAmbiguousBlock + 5);
   EXPECT_EQ(height_reached(state::StateDatabase::kCouchDb, 20), 20U);
@@ -152,4 +152,4 @@ TEST(TrustedBlocksTest, KeepAnotherCommitHashOnlyWhereCouchDbAllowsTwo) {
 }
 
 }  // namespace
-}  // namespace grapevine::follower
+}  // namespace grapevine::committer

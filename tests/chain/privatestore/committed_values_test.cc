@@ -7,7 +7,7 @@
 #include "state/memory_state.h"
 #include "support/private_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using testing::kChaincode;
@@ -71,4 +71,4 @@ TEST_F(CommittedValuesTest, AnOlderValueSaysWhichOneItIs) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -12,7 +12,7 @@
 #include "privatestore/store/transient_store.h"
 #include "simulation/world.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using namespace std::chrono_literals;
@@ -265,4 +265,4 @@ TEST(CompactionTest, EntriesAndTheCopyCountAsErasedOnlyAfterAPassHasSucceeded) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

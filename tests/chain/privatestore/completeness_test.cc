@@ -6,7 +6,7 @@
 #include "privatestore/store/query_guard.h"
 #include "privatestore/store_world.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 class CompletenessTest : public OpenStoreWorld {
@@ -18,7 +18,7 @@ class CompletenessTest : public OpenStoreWorld {
     reader_.guard()->organization = testing::kOrg1;
   }
   // Returns "answers", or the block that the refusal names.
-  std::string Verdict(const follower::JudgedState& state) {
+  std::string Verdict(const committer::StateView& state) {
     const std::string error = ErrorOf(CheckQueryMayAnswer(reader_, state, name_));
     const std::size_t block = error.find("block ");
     return error.empty()                ? "answers"
@@ -284,4 +284,4 @@ TEST_F(CompletenessTest, NoFaultMakesAnIncompleteCollectionAnswer) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

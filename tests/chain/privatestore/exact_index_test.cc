@@ -2,11 +2,11 @@
 #include "privatestore/store/query_guard.h"
 #include "privatestore/store_world.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 // This state has the definitions of a chain but none of its keys, so every row that is compared with it is left out.
-struct StateWithoutKeys final : follower::testing::EmptyState {
+struct StateWithoutKeys final : committer::testing::EmptyState {
   StateWithoutKeys(const PlayedChain& chain, std::uint64_t height) : real(chain.View(height)) {}
   std::uint64_t height() const override { return real->height(); }
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override {
@@ -14,7 +14,7 @@ struct StateWithoutKeys final : follower::testing::EmptyState {
   }
   base::Result<bool> MayHaveMetadata(base::ByteView /*name_space*/) const override { return has_policies; }
 
-  std::unique_ptr<follower::JudgedState> real;
+  std::unique_ptr<committer::StateView> real;
   bool has_policies = false;
 };
 
@@ -26,7 +26,7 @@ class ExactIndexTest : public OpenStoreWorld {
     work_.oldest_reader = UINT64_MAX;
   }
 
-  std::unique_ptr<ValueCursor> Open(const follower::JudgedState& state) {
+  std::unique_ptr<ValueCursor> Open(const committer::StateView& state) {
     auto cursor = std::make_unique<ValueCursor>(shared_reader_, state, name_, query::IndexRange{});
     EXPECT_TRUE(cursor->Open().value());
     return cursor;
@@ -243,4 +243,4 @@ TEST_F(ExactIndexTest, ChecksAllRowsUntilExpiryHasCaughtUp) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

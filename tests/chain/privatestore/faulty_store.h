@@ -7,7 +7,7 @@
 #include "base/files.h"
 #include "privatestore/played_chain.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // The operation before which `left` is 0 fails.
 struct FaultyIndex final : base::KeyValueIndex {
@@ -52,7 +52,7 @@ struct FaultyIndex final : base::KeyValueIndex {
 };
 
 // Its reads count among the operations of `index`.
-struct FaultyChain final : follower::testing::EmptyState {
+struct FaultyChain final : committer::testing::EmptyState {
   FaultyChain(const PlayedChain& chain, const FaultyIndex& faults) : real(chain.View(chain.height())), index(faults) {}
 
   template <typename T>
@@ -62,7 +62,7 @@ struct FaultyChain final : follower::testing::EmptyState {
   }
   std::uint64_t height() const override { return real->height(); }
   std::uint64_t first_block() const override { return real->first_block(); }
-  const follower::SnapshotInfo* beginning() const override { return real->beginning(); }
+  const committer::SnapshotInfo* beginning() const override { return real->beginning(); }
   base::Result<base::Bytes> Read(std::uint64_t number) const override {
     if (number == damaged)
       return std::unexpected(base::Error{base::ErrorCode::kCorrupt, "damaged", base::ErrorCause::kBlockDamage});
@@ -84,9 +84,9 @@ struct FaultyChain final : follower::testing::EmptyState {
     return OrFault(real->Scan(name_space, start, end, visit));
   }
 
-  std::unique_ptr<follower::JudgedState> real;
+  std::unique_ptr<committer::StateView> real;
   const FaultyIndex& index;
   std::optional<std::uint64_t> damaged;  // This block cannot be read.
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -21,7 +21,7 @@
 #include "support/seeds.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using testing::ConfigsFor;
@@ -467,10 +467,10 @@ class SnapshotSetsTest : public GathererTest {
     ASSERT_TRUE(disk_.MakeFolder("kept"));
     ASSERT_TRUE(ledger::WriteFileOnce(disk_, "kept", "private_state_hashes.data", data.substr(0, data.size() - cut)));
     ASSERT_TRUE(ledger::WriteFileOnce(disk_, "kept", "private_state_hashes.metadata", rows));
-    const auto whole = std::make_shared<follower::OpenState>(disk_.OpenIndex("state").value());
-    whole->beginning = follower::SnapshotInfo();
-    whole->beginning_files = follower::SnapshotSource{.files = &disk_, .folder = "kept"};
-    chain_.SetFrozenState(std::make_shared<follower::OpenState>(whole, whole->index->TakeSnapshot().value()));
+    const auto whole = std::make_shared<committer::OpenState>(disk_.OpenIndex("state").value());
+    whole->beginning = committer::SnapshotInfo();
+    whole->beginning_files = committer::SnapshotSource{.files = &disk_, .folder = "kept"};
+    chain_.SetFrozenState(std::make_shared<committer::OpenState>(whole, whole->index->TakeSnapshot().value()));
     Write("a", "one", 9, 0);
     Write("c", "three", 9, 0);
   }
@@ -911,4 +911,4 @@ TEST_F(GathererTest, ANewStoreDoesNotPassBlocksWhoseImportedSetsStillWait) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

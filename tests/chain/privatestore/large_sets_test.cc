@@ -9,7 +9,7 @@
 #include "privatestore/sets/set_proof.h"
 #include "support/private_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using testing::kChaincode;
@@ -73,7 +73,7 @@ class LargeSetsTest : public ::testing::TestWithParam<std::size_t> {
 
   FaultyIndex index_;
   PlayedChain chain_{::common::Block().SerializeAsString()};
-  std::unique_ptr<follower::JudgedState> state_;
+  std::unique_ptr<committer::StateView> state_;
   TransientStore pushed_{index_, "mychannel", {}};
   Gatherer gatherer_{index_, "mychannel", testing::kOrg1, pushed_, {}};
   CommittedStore& store_ = gatherer_.store();
@@ -175,4 +175,4 @@ TEST(SubtractSetTest, DoesNotDependOnTheOrderOfTheKeys) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -9,7 +9,7 @@
 #include "simulation/simulated_block.h"
 #include "simulation/simulated_crypto.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 class LedgerBindingTest : public OpenStoreWorld {
@@ -184,4 +184,4 @@ TEST_F(LedgerBindingTest, ABlockThatIsNotValidatedYetContradictsTheStore) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -18,7 +18,7 @@
 #include "support/private_sets.h"
 #include "support/seeds.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using testing::ConfigsFor;
@@ -57,7 +57,7 @@ class LossTest : public ::testing::Test {
     for (;;) {
       StoreWork work;
       work.received = std::exchange(received, {});
-      work.chain = chain_.View(judged_.value_or(chain_.height()));
+      work.chain = chain_.View(validated_.value_or(chain_.height()));
       work.now = now_;
       work.loss_is_final = loss_is_final;
       StoreOutcome outcome = store_->Do(work);
@@ -174,7 +174,7 @@ class LossTest : public ::testing::Test {
 
   simulation::SimulatedDisk disk_;
   PlayedChain chain_{::common::Block().SerializeAsString()};
-  std::optional<std::uint64_t> judged_;  // so many blocks, if not all
+  std::optional<std::uint64_t> validated_;  // so many blocks, if not all
   std::map<SetPlace, std::string> given_;
   base::WallTime now_{std::chrono::hours(1'000'000)};
   std::unique_ptr<base::KeyValueIndex> block_index_;
@@ -550,10 +550,10 @@ TEST_F(LossTest, AWorldStateThatIsBuiltAnewIsWaitedFor) {
   Fill(Damaged(rest));
   ledger_->reader().index().SetInfo(stored, files);
   ASSERT_TRUE(block_index_->Write(stored, true));
-  for (judged_ = 1; *judged_ < chain_.height(); ++*judged_) EXPECT_TRUE(Work().health);
+  for (validated_ = 1; *validated_ < chain_.height(); ++*validated_) EXPECT_TRUE(Work().health);
   EXPECT_EQ(Content(), content);
   ExpectRecovery(content, uses);
-  judged_.reset();
+  validated_.reset();
   for (int i = 0; i < 3; ++i) CommitNothing();
   EXPECT_FALSE(IsAnywhere("has time"));
 }
@@ -636,4 +636,4 @@ TEST_F(LossTest, AWriterErasesFromTheDiskWhatABlockPurges) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

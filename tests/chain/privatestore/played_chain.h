@@ -1,4 +1,4 @@
-// A chain whose transactions mean what the test says, instead of a follower's verdict.
+// A chain whose transactions mean what the test says, instead of a committer's verdict.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 struct PlayedKey {
   std::string key_hash;
@@ -38,19 +38,19 @@ class PlayedChain {
 
   // A serialised common.Block; transactions are valid but for those whose indexes are `invalid`.
   void Add(base::ByteView block, const std::set<std::size_t>& invalid = {}) {
-    ::common::Block judged;
-    judged.ParseFromArray(block.data(), static_cast<int>(block.size()));
-    while (judged.metadata().metadata_size() <= static_cast<int>(ledger::kTransactionsFilterSlot)) {
-      judged.mutable_metadata()->add_metadata();
+    ::common::Block validated;
+    validated.ParseFromArray(block.data(), static_cast<int>(block.size()));
+    while (validated.metadata().metadata_size() <= static_cast<int>(ledger::kTransactionsFilterSlot)) {
+      validated.mutable_metadata()->add_metadata();
     }
-    std::string codes(static_cast<std::size_t>(judged.data().data_size()), static_cast<char>(validation::Code::kValid));
+    std::string codes(static_cast<std::size_t>(validated.data().data_size()), static_cast<char>(validation::Code::kValid));
     for (const std::size_t index : invalid) codes[index] = static_cast<char>(validation::Code::kReadConflict);
-    judged.mutable_metadata()->set_metadata(static_cast<int>(ledger::kTransactionsFilterSlot), codes);
-    for (int i = 0; i < judged.data().data_size(); ++i) {
-      transactions_.try_emplace(std::string(validation::ParseTransaction(judged.data().data(i)).id),
+    validated.mutable_metadata()->set_metadata(static_cast<int>(ledger::kTransactionsFilterSlot), codes);
+    for (int i = 0; i < validated.data().data_size(); ++i) {
+      transactions_.try_emplace(std::string(validation::ParseTransaction(validated.data().data(i)).id),
                                 ledger::TransactionLocation{.block = height(), .index = static_cast<std::size_t>(i)});
     }
-    blocks_.emplace_back(judged.SerializeAsString());
+    blocks_.emplace_back(validated.SerializeAsString());
   }
   // One without an orderer.
   void AddUnsigned(const std::vector<std::string>& transactions, const std::set<std::size_t>& invalid = {}) {
@@ -77,7 +77,7 @@ class PlayedChain {
     first_block_ = last_block + 1;
   }
   // The origin of `frozen` tells where the snapshot is kept.
-  void SetFrozenState(std::shared_ptr<const follower::OpenState> frozen) { frozen_ = std::move(frozen); }
+  void SetFrozenState(std::shared_ptr<const committer::OpenState> frozen) { frozen_ = std::move(frozen); }
 
   // Reading this block fails; nothing: all can be read.
   void Break(std::optional<std::uint64_t> number) { broken_ = number; }
@@ -91,12 +91,12 @@ class PlayedChain {
     chaincodes_.insert(chaincode);
   }
 
-  std::unique_ptr<follower::JudgedState> View(std::uint64_t height) const {
+  std::unique_ptr<committer::StateView> View(std::uint64_t height) const {
     return std::make_unique<ViewOf>(*this, height);
   }
 
  private:
-  class ViewOf final : public follower::testing::EmptyState {
+  class ViewOf final : public committer::testing::EmptyState {
    public:
     ViewOf(const PlayedChain& chain, std::uint64_t height) : chain_(chain), height_(height) {
       memory = state::MemoryState(static_cast<const state::StateReader&>(chain.keys_));
@@ -104,8 +104,8 @@ class PlayedChain {
 
     std::uint64_t height() const override { return height_; }
     std::uint64_t first_block() const override { return chain_.first_block_; }
-    const follower::OpenState* frozen_state() const override { return chain_.frozen_.get(); }
-    const follower::SnapshotInfo* beginning() const override {
+    const committer::OpenState* frozen_state() const override { return chain_.frozen_.get(); }
+    const committer::SnapshotInfo* beginning() const override {
       if (chain_.snapshot_) return &*chain_.snapshot_;
       return chain_.frozen_ == nullptr ? nullptr : &*chain_.frozen_->origin->beginning;
     }
@@ -137,13 +137,13 @@ class PlayedChain {
 
   std::vector<base::Bytes> blocks_;
   std::uint64_t first_block_ = 0;
-  std::optional<follower::SnapshotInfo> snapshot_;
+  std::optional<committer::SnapshotInfo> snapshot_;
   std::optional<std::uint64_t> broken_;
   std::map<std::string, ledger::TransactionLocation> transactions_;
   std::map<std::string, std::map<std::uint64_t, std::string>> packages_;  // by chaincode and block
-  std::shared_ptr<const follower::OpenState> frozen_;
+  std::shared_ptr<const committer::OpenState> frozen_;
   state::MemoryState keys_;
   std::set<std::string> chaincodes_;  // that have keys
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -7,7 +7,7 @@
 #include "privatestore/sets/collection_rights.h"
 #include "privatestore/store_world.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using testing::WriteSet;
@@ -175,4 +175,4 @@ TEST_F(SetProofTest, AValueThatAPolicyRenewsSurvivesAnyFaultOfItsExpiry) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -7,7 +7,7 @@
 #include "privatestore/store_world.h"
 #include "support/kept_log.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using namespace std::chrono_literals;
@@ -211,4 +211,4 @@ TEST_F(SetWriterJobsTest, OnlyAJobThatLooksForOldSetsCountsAsAPurge) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

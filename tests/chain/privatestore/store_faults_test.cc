@@ -10,7 +10,7 @@
 #include "privatestore/store/value_entries.h"
 #include "privatestore/store_world.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using base::ByteView;
@@ -339,8 +339,8 @@ TEST_F(StoreFaultsTest, WhileAChaincodeScansACollection) {
   Settle();
   EXPECT_EQ(KeysByCursor({{}, "b", "d"}).value(), "bc");
   EXPECT_EQ(KeysByCursor({{}, "", "", true}).value(), "qponmlkjihgfedcba");
-  const auto open = std::make_shared<follower::OpenState>(std::make_unique<FaultyIndex>());
-  const HeldState state(follower::JudgedBlocks(ledger_->reader(), open, chain_.height()), reader_);
+  const auto open = std::make_shared<committer::OpenState>(std::make_unique<FaultyIndex>());
+  const HeldState state(committer::ValidatedBlocks(ledger_->reader(), open, chain_.height()), reader_);
   EXPECT_FALSE(state.Freeze()) << "this index has no snapshots";
   ExpectEachFaultReported([&] { return ErrorOf(state.ScanPrivate(kChaincode, kCollection, "", "", nullptr)); });
   const auto cursor = state.OpenPrivate(kChaincode, kCollection, {}).value();
@@ -392,4 +392,4 @@ TEST_F(StoreFaultsTest, WorkThatIsDoneInPartsContinuesToItsEnd) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -6,7 +6,7 @@
 #include "privatestore/store/earlier_sets.h"
 #include "privatestore/store_world.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using namespace std::chrono_literals;
@@ -689,4 +689,4 @@ TEST_F(StoreRulesTest, BeyondTheBoundOfMemoryAFaultNeverHidesAPushedSet) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

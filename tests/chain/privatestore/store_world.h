@@ -13,7 +13,7 @@
 #include "simulation/world.h"
 #include "support/private_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using testing::kChaincode;
 using testing::kCollection;
@@ -223,4 +223,4 @@ class OpenStoreWorld : public PrivateStoreWorld {
   }
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -5,7 +5,7 @@
 
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Takes the store's changes, and returns the range that spans all their garbage.
 inline std::optional<BlockRange> TakeGarbage(CommittedStore& store) {
@@ -15,4 +15,4 @@ inline std::optional<BlockRange> TakeGarbage(CommittedStore& store) {
   return all;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -10,7 +10,7 @@
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 class TransientRecordsTest : public ::testing::Test {
@@ -95,4 +95,4 @@ TEST_F(TransientRecordsTest, ASetThatTheIndexHasLostIsStoredWhenItComesAgain) {
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

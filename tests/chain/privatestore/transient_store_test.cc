@@ -10,7 +10,7 @@
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 namespace {
 
 using namespace std::chrono_literals;
@@ -134,4 +134,4 @@ TEST_F(TransientSharesTest, ARepairKeepsTheOwnerAndTheConfigurationOfAnIntactSet
 }
 
 }  // namespace
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

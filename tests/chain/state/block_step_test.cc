@@ -149,7 +149,7 @@ struct Case {
 
 class BlockStepCases : public ::testing::TestWithParam<Case> {};
 
-base::Result<BlockChanges> Judge(const MemoryState& state, const std::vector<std::string>& transactions) {
+base::Result<BlockChanges> Validate(const MemoryState& state, const std::vector<std::string>& transactions) {
   SetWriter writer(state);
   std::vector<ReadWriteSet> sets;
   for (const std::string& text : transactions) sets.push_back(writer.Write(text.substr(text.starts_with('!') ? 1 : 0)));
@@ -162,7 +162,7 @@ base::Result<BlockChanges> Judge(const MemoryState& state, const std::vector<std
 }
 
 TEST_P(BlockStepCases, ComeOut) {
-  const auto changes = Judge(Committed(), GetParam().transactions);
+  const auto changes = Validate(Committed(), GetParam().transactions);
   if (GetParam().codes == "undefined") {
     ASSERT_FALSE(changes);
     EXPECT_EQ(changes.error().code, base::ErrorCode::kInvalid);

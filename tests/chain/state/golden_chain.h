@@ -1,4 +1,4 @@
-// The recorded chains below tests/data/validation (README.md there): blocks that Fabric peers have judged, with the
+// The recorded chains below tests/data/validation (README.md there): blocks that Fabric peers have validated, with the
 // codes, commit hashes and the state that came of it.
 #pragma once
 

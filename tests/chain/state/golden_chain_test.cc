@@ -1,4 +1,4 @@
-// The recorded chains come out as Fabric's peers judged them: codes, commit hashes and the final state.
+// The recorded chains come out as Fabric's peers validated them: codes, commit hashes and the final state.
 #include "state/golden_chain.h"
 
 #include <gtest/gtest.h>

@@ -121,7 +121,7 @@ class ModelBlock {
  public:
   ModelBlock(Rows state, std::uint64_t number) : state_(std::move(state)), number_(number) {}
 
-  char Judge(const Transaction& transaction, std::uint64_t index) {
+  char Validate(const Transaction& transaction, std::uint64_t index) {
     const char code = Code(transaction);
     if (code != kValid) return code;
     for (const auto& [place, write] : transaction.writes) Write(place, write, {number_, index});
@@ -244,9 +244,9 @@ class Chain {
           std::min<std::size_t>(past_.size() - 1, endorser_.Below(4) == 0 ? endorser_.Below(3) : 0);
       const Transaction transaction = endorser_.Execute(past_[past_.size() - 1 - behind], deleted);
       serialized.push_back(transaction.Serialize());
-      codes.push_back(model.Judge(transaction, i));
+      codes.push_back(model.Validate(transaction, i));
     }
-    const auto changes = Judge(number, serialized);
+    const auto changes = Validate(number, serialized);
     if (!changes) {
       EXPECT_EQ(changes.error().code, base::ErrorCode::kInvalid) << changes.error().message;
       return false;
@@ -263,7 +263,7 @@ class Chain {
   std::ptrdiff_t count(std::uint8_t code) const { return std::ranges::count(codes_, static_cast<char>(code)); }
 
  private:
-  base::Result<BlockChanges> Judge(std::uint64_t number, const std::vector<std::string>& serialized) const {
+  base::Result<BlockChanges> Validate(std::uint64_t number, const std::vector<std::string>& serialized) const {
     std::vector<ReadWriteSet> sets;
     for (const std::string& set : serialized) sets.push_back(ParseReadWriteSet(set).value());
     CheckedBlock block{number, "hash", {}, "before"};

@@ -17,7 +17,7 @@ GoldenFolder AgreementChain(const std::string& name) {
 
 class AgreementChains : public ::testing::TestWithParam<const char*> {};
 
-TEST_P(AgreementChains, AreValidatedAsByFabric) { EXPECT_EQ(AgreementChain(GetParam()).JudgeAll(), ""); }
+TEST_P(AgreementChains, AreValidatedAsByFabric) { EXPECT_EQ(AgreementChain(GetParam()).ValidateAll(), ""); }
 
 INSTANTIATE_TEST_SUITE_P(
     Chain, AgreementChains,

@@ -25,14 +25,14 @@ inline constexpr std::uint64_t kAmbiguousBlock = 24;
 inline std::vector<base::Bytes> ChainWithOtherHashAt(std::uint64_t parting) {
   state::MemoryState memory;
   std::set<std::string, std::less<>> ids;
-  ChainJudge validator(memory, state::StateDatabase::kCouchDb,
+  ChainValidator validator(memory, state::StateDatabase::kCouchDb,
                        [&](base::ByteView id, std::uint64_t) -> base::Result<bool> { return ids.contains(id); }, {});
   std::vector<base::Bytes> blocks;
   std::string hash;
   for (std::uint64_t number = 0; number <= kAmbiguousBlock + 4; ++number) {
     const base::Bytes block(grapevine::testing::WholeFile(grapevine::testing::TestData() /
                                                           fmt::format("validation/state/blocks/{}.block", number)));
-    const state::BlockChanges changes = validator.Judge(block).value();
+    const state::BlockChanges changes = validator.Validate(block).value();
     if (number > 0)
       hash = number == parting ? std::string(32, 'x') : state::CommitHash(changes.codes, changes.updates, hash);
     const std::string slot = hash.empty() ? "" : "\x0a\x20" + hash;

@@ -26,7 +26,7 @@ struct IdemixChain {
   explicit IdemixChain(const std::string& name)
       : chain(grapevine::testing::TestData() / "validation" / "agreement" / name) {
     for (std::size_t i = 0; i + 1 < chain.blocks().size(); ++i) {
-      const state::BlockChanges changes = judge.Judge(chain.blocks()[i]).value();
+      const state::BlockChanges changes = validator.Validate(chain.blocks()[i]).value();
       EXPECT_EQ(chain.Compare(changes), "");
       state.Apply(changes);
     }
@@ -35,22 +35,22 @@ struct IdemixChain {
   std::string StopAt(std::size_t transaction, msp::ChannelConfigPtr config) {
     msp::BlockView block = msp::ParseBlock(chain.blocks().back()).value();
     block.transactions = {block.transactions.at(transaction)};
-    ChainJudge last(state, chain.database(), ids.Finder(), {block.header.number, {}, std::move(config)});
-    const auto changes = last.Judge(base::Bytes(ledger::SerializeBlock(block)));
+    ChainValidator last(state, chain.database(), ids.Finder(), {block.header.number, {}, std::move(config)});
+    const auto changes = last.Validate(base::Bytes(ledger::SerializeBlock(block)));
     return changes ? "" : changes.error().message;
   }
 
   const GoldenFolder chain;
   state::MemoryState state;
   TransactionIds ids;
-  ChainJudge judge{state, chain.database(), ids.Finder(), {}};
+  ChainValidator validator{state, chain.database(), ids.Finder(), {}};
 };
 
 // The block before the last has undecided creators, and undecided endorsers that no policy asks about.
 TEST(UndecidedIdemix, ASumAtInfinityStopsOnlyWhereAPolicyAsksAboutItsEndorser) {
   IdemixChain world("idemix-undecided");
   for (std::size_t transaction = 0; transaction < 3; ++transaction) {
-    EXPECT_THAT(world.StopAt(transaction, world.judge.position().config), HasSubstr("has a sum at infinity"));
+    EXPECT_THAT(world.StopAt(transaction, world.validator.position().config), HasSubstr("has a sum at infinity"));
   }
 }
 

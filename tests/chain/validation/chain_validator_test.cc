@@ -12,16 +12,16 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-class ChainJudgeTest : public ::testing::Test {
+class ChainValidatorTest : public ::testing::Test {
  protected:
   std::vector<int> Codes(const std::vector<std::string>& envelopes) {
-    const auto codes = channel_.Judge(envelopes);
+    const auto codes = channel_.Validate(envelopes);
     EXPECT_TRUE(codes) << codes.error().message;
     return codes.value_or(std::vector<int>());
   }
-  // Why a block cannot be judged.
+  // Why a block cannot be validated.
   std::string Undefined(const std::vector<std::string>& envelopes) {
-    const auto codes = channel_.Judge(envelopes);
+    const auto codes = channel_.Validate(envelopes);
     EXPECT_FALSE(codes);
     if (codes) return {};
     EXPECT_EQ(codes.error().code, base::ErrorCode::kInvalid);
@@ -37,13 +37,13 @@ class ChainJudgeTest : public ::testing::Test {
   Channel channel_;
 };
 
-TEST_F(ChainJudgeTest, RefusesWhatDoesNotDecode) {
+TEST_F(ChainValidatorTest, RefusesWhatDoesNotDecode) {
   const std::string good = channel_.Make(Good().Write("a"));
   EXPECT_THAT(Codes({good, "garbage", std::string("\x0a\x02zz", 4), std::string("\x0a\x02\x0a\x00", 4)}),
               ElementsAre(0, 255, 2, 3));
 }
 
-TEST_F(ChainJudgeTest, RefusesConfigurationUpdatesOnceTheirCreatorIsKnown) {
+TEST_F(ChainValidatorTest, RefusesConfigurationUpdatesOnceTheirCreatorIsKnown) {
   Draft update = Good();
   update.change_header = [](common::ChannelHeader& header) { header.set_type(common::CONFIG_UPDATE); };
   std::string forged = channel_.Make(update);
@@ -52,7 +52,7 @@ TEST_F(ChainJudgeTest, RefusesConfigurationUpdatesOnceTheirCreatorIsKnown) {
 }
 
 // The block has more endorsements than one batch of signatures, and enough for precomputed keys.
-TEST_F(ChainJudgeTest, EachVerdictOfABatchReachesItsOwnTransaction) {
+TEST_F(ChainValidatorTest, EachVerdictOfABatchReachesItsOwnTransaction) {
   std::vector<std::string> envelopes;
   std::vector<int> expected;
   for (int i = 0; i < 100; ++i) {
@@ -72,23 +72,23 @@ TEST_F(ChainJudgeTest, EachVerdictOfABatchReachesItsOwnTransaction) {
   EXPECT_EQ(Codes(envelopes), expected);
 }
 
-TEST_F(ChainJudgeTest, RefusesOtherChannels) {
+TEST_F(ChainValidatorTest, RefusesOtherChannels) {
   Draft other = Good();
   other.change_header = [](common::ChannelHeader& header) { header.set_channel_id("other"); };
   EXPECT_THAT(Codes({channel_.Make(other)}), ElementsAre(4));
 }
 
-TEST_F(ChainJudgeTest, StopsAtATransactionWithoutHeader) {
+TEST_F(ChainValidatorTest, StopsAtATransactionWithoutHeader) {
   EXPECT_THAT(Undefined({std::string("\x0a\x02\x12\x00", 4)}), HasSubstr("does not define"));
 }
 
-TEST_F(ChainJudgeTest, StopsAtAnActionWithoutContent) {
+TEST_F(ChainValidatorTest, StopsAtAnActionWithoutContent) {
   Draft empty = Good();
   empty.change_action = [](protos::ChaincodeActionPayload& payload) { payload.clear_action(); };
   EXPECT_THAT(Undefined({channel_.Make(empty)}), HasSubstr("block 1, transaction 0: it lacks a part"));
 }
 
-TEST_F(ChainJudgeTest, StopsAtWhatFollowsATransactionWithoutAction) {
+TEST_F(ChainValidatorTest, StopsAtWhatFollowsATransactionWithoutAction) {
   Draft none = Good();
   none.change_transaction = [](protos::Transaction& transaction) { transaction.clear_actions(); };
   const std::string without = channel_.Make(none);
@@ -96,7 +96,7 @@ TEST_F(ChainJudgeTest, StopsAtWhatFollowsATransactionWithoutAction) {
   EXPECT_THAT(Codes({channel_.Make(Good()), without}), ElementsAre(0, 5));
 }
 
-TEST_F(ChainJudgeTest, StopsAtAWriteBehindSomethingUndecodable) {
+TEST_F(ChainValidatorTest, StopsAtAWriteBehindSomethingUndecodable) {
   Draft garbage = Good();
   garbage.change_transaction = [](protos::Transaction& transaction) {
     transaction.mutable_actions(0)->set_payload("x");
@@ -106,7 +106,7 @@ TEST_F(ChainJudgeTest, StopsAtAWriteBehindSomethingUndecodable) {
   EXPECT_THAT(Codes({undecodable, channel_.Make(Good())}), ElementsAre(5, 0));
 }
 
-TEST_F(ChainJudgeTest, StopsIfNobodyCanTellWhoMayWriteAKey) {
+TEST_F(ChainValidatorTest, StopsIfNobodyCanTellWhoMayWriteAKey) {
   Draft refused = Good().SetPolicy("k", AnyMemberOf({"Org2MSP"}));
   refused.change_transaction = [](protos::Transaction& transaction) { transaction.mutable_actions(0)->clear_header(); };
   const std::string earlier = channel_.Make(refused);
@@ -114,25 +114,25 @@ TEST_F(ChainJudgeTest, StopsIfNobodyCanTellWhoMayWriteAKey) {
   EXPECT_THAT(Codes({earlier, channel_.Make(Good().Write("other"))}), ElementsAre(5, 0));
 }
 
-TEST_F(ChainJudgeTest, StopsAtACollectionThatDoesNotExist) {
+TEST_F(ChainValidatorTest, StopsAtACollectionThatDoesNotExist) {
   EXPECT_THAT(Undefined({channel_.Make(Good().WritePrivate("nowhere"))}), HasSubstr("collection 'nowhere'"));
   Draft unendorsed;
   EXPECT_THAT(Undefined({channel_.Make(unendorsed.WritePrivate("nowhere"))}), HasSubstr("collection 'nowhere'"));
   EXPECT_THAT(Codes({channel_.Make(Good().WritePrivate("_implicit_org_Org1MSP"))}), ElementsAre(0));
 }
 
-TEST_F(ChainJudgeTest, StopsAtAKeyPolicyThatDoesNotDecode) {
+TEST_F(ChainValidatorTest, StopsAtAKeyPolicyThatDoesNotDecode) {
   EXPECT_THAT(Codes({channel_.Make(Good().Write("k").SetPolicy("k", "x"))}), ElementsAre(0));
   EXPECT_THAT(Undefined({channel_.Make(Good().Write("k"))}), HasSubstr("own policy does not decode"));
   EXPECT_THAT(Codes({channel_.Make(Good().Write("other"))}), ElementsAre(0));
 }
 
-TEST_F(ChainJudgeTest, StopsAtAPluginOfOthers) {
+TEST_F(ChainValidatorTest, StopsAtAPluginOfOthers) {
   channel_.Define("special", AsApplicationPolicy(AnyMemberOf({"Org1MSP"})), "own rules");
   EXPECT_THAT(Undefined({channel_.Make(Good("special"))}), HasSubstr("plugin 'own rules'"));
 }
 
-TEST_F(ChainJudgeTest, ResolvesReferencesAsPeersDo) {
+TEST_F(ChainValidatorTest, ResolvesReferencesAsPeersDo) {
   channel_.Define("absolute", Reference("/Channel/Application/Org1MSP/Readers"));
   channel_.Define("relative", Reference("Application/Org1MSP/Readers"));
   channel_.Define("unknown", Reference("/Channel/Application/Nobody"));
@@ -147,7 +147,7 @@ TEST_F(ChainJudgeTest, ResolvesReferencesAsPeersDo) {
 }
 
 // On the way its key is precomputed.
-TEST_F(ChainJudgeTest, JudgesWhoSignsThousandsOfTransactionsLikeEverybodyElse) {
+TEST_F(ChainValidatorTest, ValidatesWhoSignsThousandsOfTransactionsLikeEverybodyElse) {
   std::vector<std::string> envelopes;
   for (int i = 0; i < 1100; ++i) envelopes.push_back(channel_.Make(Good()));
   Draft forged = Good();
@@ -163,13 +163,13 @@ TEST_F(ChainJudgeTest, JudgesWhoSignsThousandsOfTransactionsLikeEverybodyElse) {
   EXPECT_THAT(codes, ::testing::Each(0));
 }
 
-TEST_F(ChainJudgeTest, RefusesTransactionIdsOfEarlierBlocks) {
+TEST_F(ChainValidatorTest, RefusesTransactionIdsOfEarlierBlocks) {
   const std::string once = channel_.Make(Good());
   EXPECT_THAT(Codes({once, once}), ElementsAre(0, 9));
   EXPECT_THAT(Codes({once}), ElementsAre(9));
 }
 
-TEST_F(ChainJudgeTest, ARepeatedTransactionChangesNoPolicy) {
+TEST_F(ChainValidatorTest, ARepeatedTransactionChangesNoPolicy) {
   const std::string repeated = channel_.Make(Good().Write("k").SetPolicy("k", AnyMemberOf({"Org1MSP"})));
   EXPECT_THAT(Codes({repeated}), ElementsAre(0));
   Draft stranger;
@@ -178,7 +178,7 @@ TEST_F(ChainJudgeTest, ARepeatedTransactionChangesNoPolicy) {
   EXPECT_THAT(Codes({repeated, channel_.Make(Good().Write("k")), channel_.Make(stranger)}), ElementsAre(9, 0, 10));
 }
 
-TEST_F(ChainJudgeTest, StopsAtAnUpdateThatNoAdministratorHasSigned) {
+TEST_F(ChainValidatorTest, StopsAtAnUpdateThatNoAdministratorHasSigned) {
   const testnet::Network network({});
   testnet::BlockMaker blocks(network, testnet::LoopbackChannel(network, 7000));
   const std::string block = blocks.NextConfig({{{"Orderer"}, "BatchSize", testnet::BatchSizeValue(5)}}, {});

@@ -80,9 +80,9 @@ std::string Reference(const std::string& path) { return FieldWriter().Element(2,
 Channel::Channel()
     : network_({}),
       blocks_(network_, testnet::LoopbackChannel(network_, 7000)),
-      judge_(state_, state::StateDatabase::kLevelDb, ids_.Finder(), {}) {
+      validator_(state_, state::StateDatabase::kLevelDb, ids_.Finder(), {}) {
   const base::Bytes genesis(blocks_.genesis());
-  state_.Apply(judge_.Judge(genesis).value());
+  state_.Apply(validator_.Validate(genesis).value());
   ids_.Add(genesis);
   Define("any", AsApplicationPolicy(AnyMemberOf({"Org1MSP", "Org2MSP"})));
 }
@@ -131,12 +131,12 @@ std::string Channel::Make(const Draft& draft) {
   return testnet::MakeEnvelope(header, creator, transaction.SerializeAsString(), &client);
 }
 
-base::Result<std::vector<int>> Channel::Judge(const std::vector<std::string>& envelopes) {
+base::Result<std::vector<int>> Channel::Validate(const std::vector<std::string>& envelopes) {
   ::common::Block block;
-  block.mutable_header()->set_number(judge_.position().height);
+  block.mutable_header()->set_number(validator_.position().height);
   for (const std::string& envelope : envelopes) block.mutable_data()->add_data(envelope);
   const base::Bytes bytes(block.SerializeAsString());
-  const auto changes = judge_.Judge(bytes);
+  const auto changes = validator_.Validate(bytes);
   if (!changes) return std::unexpected(changes.error());
   state_.Apply(*changes);
   ids_.Add(bytes);

@@ -53,14 +53,14 @@ class Channel {
   std::string Make(const Draft& draft);
 
   // The codes of a block with these transactions, which is applied.
-  base::Result<std::vector<int>> Judge(const std::vector<std::string>& envelopes);
+  base::Result<std::vector<int>> Validate(const std::vector<std::string>& envelopes);
 
  private:
   testnet::Network network_;
   testnet::BlockMaker blocks_;
   state::MemoryState state_;
   TransactionIds ids_;
-  ChainJudge judge_;
+  ChainValidator validator_;
   int made_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Every chain that real peers have judged comes out the same here, however its blocks arrive and whatever interrupts
+// Every chain that real peers have validated comes out the same here, however its blocks arrive and whatever interrupts
 // the work.
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@
 namespace grapevine::validation::testing {
 namespace {
 
-// Judges a chain as a node does: several blocks at a time, the state on a disk, starting again where it left off.
+// Validates a chain as a node does: several blocks at a time, the state on a disk, starting again where it left off.
 class Follower {
  public:
   Follower(const GoldenFolder& chain, simulation::SimulatedDisk& disk, base::Random& random)
@@ -28,7 +28,7 @@ class Follower {
 
   // Goes on behind the savepoint. Any difference fails the test.
   void Start() {
-    judge_.reset();
+    validator_.reset();
     store_.reset();
     index_ = disk_.OpenIndex("state").value();
     store_.emplace(*index_);
@@ -39,18 +39,18 @@ class Follower {
     if (savepoint) {
       position = {savepoint->block + 1, savepoint->commit_hash, ConfigurationIn(*store_, chain_.channel()).value()};
     }
-    judge_.emplace(*newest_, chain_.database(), ids_.Finder(), std::move(position));
+    validator_.emplace(*newest_, chain_.database(), ids_.Finder(), std::move(position));
   }
 
-  bool done() const { return judge_->position().height == chain_.blocks().size(); }
+  bool done() const { return validator_->position().height == chain_.blocks().size(); }
   const state::StateStore& store() const { return *store_; }
 
-  // Judges up to `count` blocks and writes them together; false if the disk has failed.
+  // Validates up to `count` blocks and writes them together; false if the disk has failed.
   bool Take(std::size_t count) {
     std::vector<PreparedBlock> prepared = PrepareAhead(count);
     std::vector<state::BlockChanges> group;
     for (std::size_t i = 0; i < count && !done(); ++i) {
-      const auto changes = i < prepared.size() ? judge_->Judge(prepared[i]) : judge_->Judge(NextBlock(0));
+      const auto changes = i < prepared.size() ? validator_->Validate(prepared[i]) : validator_->Validate(NextBlock(0));
       EXPECT_TRUE(changes) << changes.error().message;
       if (!changes) return false;
       EXPECT_EQ(chain_.Compare(*changes), "");
@@ -63,9 +63,9 @@ class Follower {
   }
 
  private:
-  // With claims of others in the slots that a judge fills.
+  // With claims of others in the slots that a validator fills.
   base::Bytes NextBlock(std::size_t offset) {
-    const base::Bytes& block = chain_.blocks()[judge_->position().height + offset];
+    const base::Bytes& block = chain_.blocks()[validator_->position().height + offset];
     std::string codes(msp::ParseBlock(block)->transactions.size(), '\0');
     for (char& code : codes) code = static_cast<char>(random_.Below(256));
     return WithSlots(block, codes, random_.Chance(1, 2) ? std::string("\x0a\x01x") : std::string(40, 'y'));
@@ -74,10 +74,10 @@ class Follower {
   // Under today's configuration, whether a new one is among them or not.
   std::vector<PreparedBlock> PrepareAhead(std::size_t count) {
     std::vector<PreparedBlock> prepared;
-    if (judge_->position().height == 0 || random_.Chance(1, 3)) return prepared;
-    count = std::min<std::size_t>(count, chain_.blocks().size() - judge_->position().height);
+    if (validator_->position().height == 0 || random_.Chance(1, 3)) return prepared;
+    count = std::min<std::size_t>(count, chain_.blocks().size() - validator_->position().height);
     for (std::size_t i = 0; i < count; ++i) {
-      prepared.push_back(PreparedBlock::Parse(NextBlock(i), judge_->position().config).value());
+      prepared.push_back(PreparedBlock::Parse(NextBlock(i), validator_->position().config).value());
       const std::size_t middle = random_.Below(prepared.back().signers.size() + 1);
       prepared.back().CheckSignatures(lanes_[0], 0, middle);
       prepared.back().CheckSignatures(lanes_[1], middle, prepared.back().signers.size());
@@ -93,7 +93,7 @@ class Follower {
   std::unique_ptr<base::KeyValueIndex> index_;
   std::optional<state::StateStore> store_;
   std::optional<state::MemoryState> newest_;  // over store_
-  std::optional<ChainJudge> judge_;
+  std::optional<ChainValidator> validator_;
 };
 
 class GoldenChains : public ::testing::TestWithParam<const char*> {
@@ -101,7 +101,7 @@ class GoldenChains : public ::testing::TestWithParam<const char*> {
   GoldenFolder folder_{grapevine::testing::TestData() / "validation" / GetParam()};
 };
 
-TEST_P(GoldenChains, AreJudgedAsByPeers) { EXPECT_EQ(folder_.JudgeAll(), ""); }
+TEST_P(GoldenChains, AreValidatedAsByPeers) { EXPECT_EQ(folder_.ValidateAll(), ""); }
 
 TEST_P(GoldenChains, HaveTheIdsThatPeersKnow) {
   TransactionIds ids;

@@ -147,12 +147,12 @@ std::set<std::string> GoldenFolder::RecordedIds() const {
   return ids;
 }
 
-std::string GoldenFolder::JudgeAll() const {
+std::string GoldenFolder::ValidateAll() const {
   state::MemoryState state;
   TransactionIds ids;
-  ChainJudge judge(state, database_, ids.Finder(), {});
+  ChainValidator validator(state, database_, ids.Finder(), {});
   for (const base::Bytes& block : blocks_) {
-    const auto changes = judge.Judge(block);
+    const auto changes = validator.Validate(block);
     if (!changes) return changes.error().message;
     std::string difference = Compare(*changes);
     if (!difference.empty()) return difference;

@@ -1,4 +1,4 @@
-// A chain that Fabric peers have judged, recorded in a folder (tests/data/validation/README.md): to be judged again and
+// A chain that Fabric peers have validated, recorded in a folder (tests/data/validation/README.md): to be validated again and
 // compared.
 #pragma once
 
@@ -18,7 +18,7 @@
 
 namespace grapevine::validation::testing {
 
-// The ids of judged blocks, as a ledger knows them.
+// The ids of validated blocks, as a ledger knows them.
 class TransactionIds {
  public:
   void Add(const base::Bytes& block);
@@ -29,7 +29,7 @@ class TransactionIds {
   std::map<std::string, std::uint64_t, std::less<>> first_block_;
 };
 
-// The block with other content in the two metadata slots that a judging peer fills.
+// The block with other content in the two metadata slots that a validating peer fills.
 base::Bytes WithSlots(const base::Bytes& block, base::ByteView codes, base::ByteView commit_hash);
 
 class GoldenFolder {
@@ -47,8 +47,8 @@ class GoldenFolder {
   std::string CompareFinalState(const state::StateReader& state) const;
   // The ids of all transactions, as the peers put them into a snapshot.
   std::set<std::string> RecordedIds() const;
-  // Judges the whole chain with the state in memory.
-  std::string JudgeAll() const;
+  // Validates the whole chain with the state in memory.
+  std::string ValidateAll() const;
 
  private:
   std::filesystem::path folder_;

@@ -43,12 +43,12 @@ TEST_F(WorkQueueTest, EveryLaneHasRoomForOneWhateverTheOthersDo) {
   EXPECT_EQ(Begin(), Ids{7}) << "more than two compute, so that only the lane that is empty goes on";
 }
 
-TEST_F(WorkQueueTest, JudgingTakesNoRoomFromOthers) {
-  Add(std::vector(4, WorkKind::kJudge));
+TEST_F(WorkQueueTest, ValidatingTakesNoRoomFromOthers) {
+  Add(std::vector(4, WorkKind::kValidate));
   EXPECT_EQ(Begin(), (Ids{1, 2, 3}));
   Add({WorkKind::kBlock, WorkKind::kBlock, WorkKind::kBlock});
   EXPECT_EQ(Begin(), (Ids{5, 6}));
-  queue_.End(WorkKind::kJudge);
+  queue_.End(WorkKind::kValidate);
   EXPECT_EQ(Begin(), Ids{4});
 }
 
@@ -64,7 +64,7 @@ TEST_F(WorkQueueTest, HandshakesAndOtherJobsDoNotWaitForEachOther) {
 TEST_F(WorkQueueTest, NoNumberOfQueriesTakesThePlaceOfAWrite) {
   Add(std::vector(100, WorkKind::kQuery));
   EXPECT_EQ(Begin().size(), WorkQueue::kMaxDiskJobs);
-  Add({WorkKind::kDisk, WorkKind::kDisk, WorkKind::kJudge});
+  Add({WorkKind::kDisk, WorkKind::kDisk, WorkKind::kValidate});
   EXPECT_EQ(Begin(), (Ids{101, 102, 103}));
 }
 

@@ -1,4 +1,4 @@
-// Signatures of every recorded message, judged as at a peer of the receiver's organisation.
+// Signatures of every recorded message, verified as at a peer of the receiver's organisation.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -24,19 +24,19 @@ TEST(CaptureSignaturesTest, EveryVerdictIsFabrics) {
                                          {"org2", LoadFixturePeer("org2", "Org2MSP").msp}};
   const auto is_valid = [&](const Deserializers& receiver, const base::Bytes& identity, const base::Bytes& signature,
                             const base::Bytes& message) {
-    const auto verdict = JudgeIdentity(receiver, identity);
+    const auto verdict = ValidateIdentity(receiver, identity);
     if (!verdict.identity) return false;
     if (verdict.channel.empty()) return (*verdict.identity)->Verify(message, signature).has_value();
     const SignedData data{message, identity, signature};
     return config->policies().Get("/Channel/Application/Readers")->Evaluate({&data, 1}).has_value();
   };
 
-  int judged = 0;
+  int validated = 0;
   const json index = ReadFixtureJson("captures/index.json");
   for (const json& capture : index.at("messages")) {
     if (!capture.contains("signature_valid")) continue;
     SCOPED_TRACE(capture.at("name").get<std::string>());
-    ++judged;
+    ++validated;
     const auto envelope =
         wire::Envelope::Decode(base::Bytes(ReadFixture("captures/" + capture.at("file").get<std::string>())));
     ASSERT_TRUE(envelope);
@@ -50,7 +50,7 @@ TEST(CaptureSignaturesTest, EveryVerdictIsFabrics) {
     }
     EXPECT_EQ(valid, capture.at("signature_valid"));
   }
-  EXPECT_GT(judged, 30);
+  EXPECT_GT(validated, 30);
 }
 
 }  // namespace

@@ -111,7 +111,7 @@ TEST_P(RecordedIdentity, IsWellFormedAsInFabric) {
   EXPECT_EQ(CheckWellFormed(identity->id_bytes).has_value(), expected == "ok") << expected;
 }
 
-TEST_P(RecordedIdentity, IsJudgedByTheChannelAsInFabric) {
+TEST_P(RecordedIdentity, IsValidatedByTheChannelAsInFabric) {
   for (const std::string config : {"genesis", "latest"}) {
     SCOPED_TRACE(config);
     const json& expected = Entry()[config]["msp_manager"];

@@ -175,7 +175,7 @@ TEST(MspMessageCrypto, VerifiesBlocksOfJoinedChannels) {
   EXPECT_EQ(verify("other", 5).error().code, base::ErrorCode::kNotFound);
 }
 
-TEST(MspMessageCrypto, NewConfigurationJudgesSignersOfBlocksAnew) {
+TEST(MspMessageCrypto, NewConfigurationValidatesSignersOfBlocksAgain) {
   testnet::BlockMaker maker(testnet::Network({.seed = 1}), {});
   const testnet::BlockMaker others(testnet::Network({.seed = 2}), {});
   const auto config = ChannelConfig::FromBlock(maker.genesis()).value();

@@ -67,7 +67,7 @@ class Receiver {
   }
 
   // As a responder's handshake does.
-  Verdict JudgeHandshake(const base::Bytes& bytes) const {
+  Verdict ValidateHandshake(const base::Bytes& bytes) const {
     if (!tls_hash_) return "no-tls-certificate";
     const auto envelope = wire::Envelope::Decode(bytes);
     if (!envelope) return "timeout";  // gRPC does not deliver it
@@ -94,27 +94,27 @@ class Receiver {
   }
 
   // `subject`: what the message is about, where the decoder refuses a part of it.
-  Verdict JudgeMessage(const base::Bytes& bytes, const Verdict& subject) const {
+  Verdict ValidateMessage(const base::Bytes& bytes, const Verdict& subject) const {
     const auto envelope = wire::Envelope::Decode(bytes);
     if (!envelope) return "decode";
     const auto message = wire::DecodeMessage(envelope->payload());
     if (!message) return message.error() == wire::DecodeError::kMalformedMessage ? "decode" : subject;
     if (!wire::HasLegalTag(*message)) return "tag";
     if (!message->channel.empty() && message->channel != kChannel) return "channel";
-    return std::visit([&](const auto& content) { return Judge(content, *envelope); }, message->content);
+    return std::visit([&](const auto& content) { return Validate(content, *envelope); }, message->content);
   }
 
  private:
   // As the identity mapper does.
   bool MapperAccepts(const wire::PkiId& pki_id, const base::Bytes& identity) const {
-    const auto verdict = JudgeIdentity(deserializers_, identity);
+    const auto verdict = ValidateIdentity(deserializers_, identity);
     const auto computed = ComputePkiId(identity);
     return verdict.identity && computed && *computed == pki_id && (*verdict.identity)->not_after() >= FixtureTime();
   }
 
   // The signature, and the channel's Readers for other organisations.
   bool SignatureIsValid(const base::Bytes& identity, const base::Bytes& signature, const base::Bytes& message) const {
-    const auto verdict = JudgeIdentity(deserializers_, identity);
+    const auto verdict = ValidateIdentity(deserializers_, identity);
     if (!verdict.identity) return false;
     if (verdict.channel.empty()) return (*verdict.identity)->Verify(message, signature).has_value();
     const SignedData data{message, identity, signature};
@@ -138,34 +138,34 @@ class Receiver {
     return mac.view() == ChannelMac(pki_id, kChannel).view();
   }
 
-  Verdict Judge(const wire::AliveMessage& alive, const wire::Envelope& envelope) const {
+  Verdict Validate(const wire::AliveMessage& alive, const wire::Envelope& envelope) const {
     const wire::PkiId& pki_id = alive.membership.pki_id;
     if (alive.identity.empty()) return VerifiesAsKnown(pki_id, envelope) ? "" : "alive";
     return MapperAccepts(pki_id, alive.identity) && Verifies(alive.identity, envelope) ? "" : "alive";
   }
 
-  Verdict Judge(const wire::MembershipRequest& request, const wire::Envelope&) const {
+  Verdict Validate(const wire::MembershipRequest& request, const wire::Envelope&) const {
     const auto message = wire::DecodeMessage(request.self_information.payload());
     const auto* alive = message ? message->As<wire::AliveMessage>() : nullptr;
     if (alive == nullptr || alive->membership.pki_id != connection_) return "membership-request";
-    return Judge(*alive, request.self_information);
+    return Validate(*alive, request.self_information);
   }
 
-  Verdict Judge(const wire::StateInfo& info, const wire::Envelope& envelope) const {
+  Verdict Validate(const wire::StateInfo& info, const wire::Envelope& envelope) const {
     if (!VerifiesAsKnown(info.pki_id, envelope)) return "state-info-signature";
     return IsOurChannel(info.channel_mac, info.pki_id) ? "" : "channel";
   }
 
-  Verdict Judge(const wire::StateInfoPullRequest& request, const wire::Envelope&) const {
+  Verdict Validate(const wire::StateInfoPullRequest& request, const wire::Envelope&) const {
     return IsOurChannel(request.channel_mac, connection_) ? "" : "channel";
   }
 
-  Verdict Judge(const wire::LeadershipMessage& leadership, const wire::Envelope& envelope) const {
+  Verdict Validate(const wire::LeadershipMessage& leadership, const wire::Envelope& envelope) const {
     return VerifiesAsKnown(leadership.pki_id, envelope) ? "" : "leadership-signature";
   }
 
   // One bad element discards the whole message.
-  Verdict Judge(const wire::PullUpdate& update, const wire::Envelope&) const {
+  Verdict Validate(const wire::PullUpdate& update, const wire::Envelope&) const {
     for (const wire::Envelope& element : update.data) {
       const auto message = wire::DecodeMessage(element.payload());
       const auto* identity = message ? message->As<wire::PeerIdentity>() : nullptr;
@@ -173,21 +173,21 @@ class Receiver {
       const auto computed = ComputePkiId(identity->identity);
       if (!computed || *computed != identity->pki_id) return "identity-update";
       if (!Verifies(identity->identity, element)) return "identity-update";
-      if (!JudgeIdentity(deserializers_, identity->identity).identity) return "identity-update";
+      if (!ValidateIdentity(deserializers_, identity->identity).identity) return "identity-update";
     }
     return "";
   }
 
-  Verdict Judge(const wire::StateRequest& request, const wire::Envelope&) const {
+  Verdict Validate(const wire::StateRequest& request, const wire::Envelope&) const {
     return request.IsServable(kBatchSize) ? "" : "state-request";
   }
 
-  Verdict Judge(const wire::DataMessage& data, const wire::Envelope&) const {
+  Verdict Validate(const wire::DataMessage& data, const wire::Envelope&) const {
     return VerifyBlock(*config_, data.payload.number, data.payload.block) ? "" : "block";
   }
 
   template <typename T>
-  Verdict Judge(const T&, const wire::Envelope&) const {
+  Verdict Validate(const T&, const wire::Envelope&) const {
     return "not a vector of this test";
   }
 
@@ -198,7 +198,7 @@ class Receiver {
   std::optional<crypto::Digest> tls_hash_;
 };
 
-Verdict JudgeBlock(const json& vector, const base::Bytes& bytes) {
+Verdict ValidateBlock(const json& vector, const base::Bytes& bytes) {
   ChannelConfigPtr config = FixtureChannelOf(vector.at("config").get<std::string>()).config;
   if (vector.at("channel") != kChannel) {  // the same configuration under the other name
     const std::string block = ReadFixture("mychannel.latest-config.block");
@@ -223,11 +223,11 @@ TEST(NegativeVectorsTest, EveryVectorGetsFabricsVerdictAtFabricsStep) {
     const base::Bytes bytes(ReadFixture("negative/" + vector.at("file").get<std::string>()));
     Verdict verdict;
     if (vector.at("kind") == "block") {
-      verdict = JudgeBlock(vector, bytes);
+      verdict = ValidateBlock(vector, bytes);
     } else if (vector.at("kind") == "handshake at the responder") {
-      verdict = Receiver(vector).JudgeHandshake(bytes);
+      verdict = Receiver(vector).ValidateHandshake(bytes);
     } else {
-      verdict = Receiver(vector).JudgeMessage(bytes, SubjectOf(name));
+      verdict = Receiver(vector).ValidateMessage(bytes, SubjectOf(name));
     }
     // The signature is good; what the message lacks is found here when it is decoded.
     std::string expected = name == "alive-no-timestamp" ? "alive" : vector.at("class").get<std::string>();

@@ -71,8 +71,8 @@ TEST(SerializedIdentityTest, OnlyRemotePeersHaveABoundOnTheirSize) {
   }
   EXPECT_TRUE(ComputePkiId(usual).has_value());
   EXPECT_EQ(ComputePkiId(large).error().code, ErrorCode::kInvalid);
-  EXPECT_TRUE(JudgeIdentity({.local = msp, .channels = {}}, usual).identity.has_value());
-  EXPECT_EQ(JudgeIdentity({.local = msp, .channels = {}}, large).identity.error().code, ErrorCode::kInvalid);
+  EXPECT_TRUE(ValidateIdentity({.local = msp, .channels = {}}, usual).identity.has_value());
+  EXPECT_EQ(ValidateIdentity({.local = msp, .channels = {}}, large).identity.error().code, ErrorCode::kInvalid);
 }
 
 // Anybody can send such an identity: it must not fill the log of whoever runs the node.

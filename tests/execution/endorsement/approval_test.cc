@@ -40,7 +40,7 @@ TEST(ApprovingAgain, WritesNothingWhereFabric2MayBeAndIsRefusedWhereItCannot) {
   SimulatedWorld world;
   RecordedChannel channel(world, name, chain);
   channel.CommitTo(recorded.after_block());
-  std::shared_ptr<const follower::JudgedState> snapshot;
+  std::shared_ptr<const committer::StateView> snapshot;
   const base::Handle opening = channel.Of("Org1MSP").OpenState([&](auto opened) { snapshot = opened.value(); }, [] {});
   ASSERT_TRUE(world.scheduler.RunUntil([&] { return snapshot != nullptr; }, std::chrono::minutes(1)));
   const auto older = WithChannelCapability(chain.blocks[0], "V2_0");

@@ -31,7 +31,7 @@ class AttemptedReadTest : public ::testing::Test {
 
   std::shared_ptr<Simulation> NewSimulation() {
     const ledger::BlockReader no_blocks(disk_, *state_->index, {});
-    return std::make_shared<Simulation>(follower::JudgedBlocks(no_blocks, state_, 0).Freeze().value(), "tx");
+    return std::make_shared<Simulation>(committer::ValidatedBlocks(no_blocks, state_, 0).Freeze().value(), "tx");
   }
   StateRequests RequestsOf(std::shared_ptr<Simulation> simulation, const EndorserConfig& config = {}) {
     const auto channel = msp::ChannelConfig::FromBlock(family_.chains.begin()->second.blocks.front()).value();
@@ -45,7 +45,7 @@ class AttemptedReadTest : public ::testing::Test {
   const RecordedFamily family_{grapevine::testing::TestData() / "endorsement" / "public"};
   const std::string large_ = std::string(base::ReadAttempt::kMaxBytes + 1, 'v');
   simulation::SimulatedDisk disk_;
-  std::shared_ptr<follower::OpenState> state_ = std::make_shared<follower::OpenState>(disk_.OpenIndex("state").value());
+  std::shared_ptr<committer::OpenState> state_ = std::make_shared<committer::OpenState>(disk_.OpenIndex("state").value());
   std::string payload_;
 };
 

@@ -15,7 +15,7 @@ using ::testing::SizeIs;
 // A peer of Org1MSP that has a recorded chain, no block of which is committed yet.
 class SupportedChannel : public ::testing::Test {
  protected:
-  explicit SupportedChannel(const char* family = "endorsement/public", const follower::FollowerConfig& config = {})
+  explicit SupportedChannel(const char* family = "endorsement/public", const committer::CommitterConfig& config = {})
       : family_(grapevine::testing::TestData() / family), channel_(world_, name_, chain_, config) {}
 
   void CommitAll() { channel_.CommitTo(chain_.blocks.size() - 1); }
@@ -23,7 +23,7 @@ class SupportedChannel : public ::testing::Test {
     chaincodes_.emplace(
         world_.environment(),
         node::ChannelChaincodes::Parts{.organization = "Org1MSP", .packages = packages_, .changed = [] {}}, name_,
-        channel_.follower(), nullptr,
+        channel_.committer(), nullptr,
         [this](std::vector<wire::Chaincode> chaincodes) { advertised_.push_back(std::move(chaincodes)); });
     packages_.OnInstall([this] { chaincodes_->Look(); });
     Settle();
@@ -74,7 +74,7 @@ TEST_F(ChannelChaincodesTest, AnInstalledPackageMakesItsDefinitionsExecutable) {
 
 TEST_F(ChannelChaincodesTest, WhatStaysTheSameIsToldOnce) {
   Install('a');
-  channel_.follower().HeightChanged();
+  channel_.committer().HeightChanged();
   world_.scheduler.RunFor(std::chrono::hours(1));
   EXPECT_THAT(advertised_, SizeIs(2));
 }
@@ -92,8 +92,8 @@ class ChannelChaincodesIndexes : public SupportedChannel {
 
 TEST_F(ChannelChaincodesIndexes, OnlyADefinedChaincodeKeepsItsIndexesWithoutAPackage) {
   CommitAll();
-  const std::string defined = channel_.follower().blocks().Chaincodes().value().at(0);
-  channel_.follower().KeepIndexes(
+  const std::string defined = channel_.committer().blocks().Chaincodes().value().at(0);
+  channel_.committer().KeepIndexes(
       {{.chaincode = "gone", .columns = {"owner"}}, {.chaincode = defined, .columns = {"owner"}}});
   Settle();
   ASSERT_THAT(world_.log.With(R"(the index of chaincode 'gone' on "owner" is complete)"), SizeIs(1));
@@ -108,7 +108,7 @@ TEST_F(ChannelChaincodesReads, DefinitionsAreReadAgainOnlyIfTheyMayHaveChanged) 
   channel_.CommitTo(0);
   Start();
   Install('a');
-  follower::Follower& follower = channel_.follower();
+  committer::Committer& committer = channel_.committer();
   std::size_t reads = 0;
   const auto count_read = [&](const std::function<void()>& change) {
     const node::ChannelNeeds* const before = chaincodes_->needs();  // Each read replaces this object.
@@ -117,7 +117,7 @@ TEST_F(ChannelChaincodesReads, DefinitionsAreReadAgainOnlyIfTheyMayHaveChanged) 
     reads += chaincodes_->needs() != before ? 1 : 0;
     world_.scheduler.RunFor(std::chrono::seconds(30));
     EXPECT_EQ(*chaincodes_->invocable(),
-              ListInvocable(follower.blocks(), *follower.config(), "Org1MSP", *packages_.list()).value());
+              ListInvocable(committer.blocks(), *committer.config(), "Org1MSP", *packages_.list()).value());
   };
   for (std::size_t number = 1; number < chain_.blocks.size(); ++number) {
     count_read([&] { channel_.CommitTo(number); });
@@ -125,7 +125,7 @@ TEST_F(ChannelChaincodesReads, DefinitionsAreReadAgainOnlyIfTheyMayHaveChanged) 
   EXPECT_LT(reads, chain_.blocks.size() - 1);
   EXPECT_FALSE(chaincodes_->invocable()->empty());
   const std::size_t before_rebuild = reads;
-  count_read([&] { follower.Rebuild("a test"); });
+  count_read([&] { committer.Rebuild("a test"); });
   EXPECT_EQ(reads, before_rebuild + 1);
 }
 

@@ -12,7 +12,7 @@ class EndorsedChannelTest : public ::testing::Test {
  protected:
   EndorsedChannelTest() { channel_.CommitTo(last_ - 1); }
 
-  // The ledger has one block more than is judged.
+  // The ledger has one block more than is validated.
   void StoreLast() {
     bool is_stored = false;
     const base::Handle commit =
@@ -21,7 +21,7 @@ class EndorsedChannelTest : public ::testing::Test {
   }
   base::Handle Open() {
     return channel_.Of("Org1MSP").OpenState(
-        [this](base::Result<std::shared_ptr<const follower::JudgedState>> state) {
+        [this](base::Result<std::shared_ptr<const committer::StateView>> state) {
           found_ = state ? std::to_string((*state)->height()) : state.error().message;
         },
         [this] { outcome_ = found_; });
@@ -41,7 +41,7 @@ TEST_F(EndorsedChannelTest, TheStateHasEveryBlockThatWasThere) {
   const base::Handle opening = Open();
   world_.scheduler.RunFor(std::chrono::milliseconds(500));
   EXPECT_EQ(outcome_, "");
-  channel_.follower().HeightChanged();
+  channel_.committer().HeightChanged();
   world_.scheduler.RunFor(std::chrono::seconds(1));
   EXPECT_EQ(outcome_, std::to_string(last_ + 1));
 }
@@ -49,9 +49,9 @@ TEST_F(EndorsedChannelTest, TheStateHasEveryBlockThatWasThere) {
 TEST_F(EndorsedChannelTest, AfterAShortWaitTheValidatedStateIsRead) {
   StoreLast();
   const base::Handle opening = Open();
-  world_.scheduler.RunFor(2 * follower::ChannelView::kCommitWait);
+  world_.scheduler.RunFor(2 * committer::ChannelView::kCommitWait);
   EXPECT_EQ(outcome_, std::to_string(last_));
-  channel_.follower().HeightChanged();  // too late
+  channel_.committer().HeightChanged();  // too late
   world_.scheduler.RunFor(std::chrono::seconds(1));
   EXPECT_EQ(outcome_, std::to_string(last_));
 }
@@ -61,7 +61,7 @@ TEST_F(EndorsedChannelTest, WhoGivesUpIsForgotten) {
   {
     const base::Handle opening = Open();
   }
-  channel_.follower().HeightChanged();
+  channel_.committer().HeightChanged();
   world_.scheduler.RunFor(std::chrono::seconds(10));
   EXPECT_EQ(outcome_, "");
 }

@@ -12,7 +12,7 @@
 namespace grapevine::endorsement::testing {
 
 // Of one chaincode with one collection.
-class GivenState final : public follower::testing::EmptyState {
+class GivenState final : public committer::testing::EmptyState {
  public:
   std::map<std::string, state::StoredValue, std::less<>> values;
   std::map<std::string, std::string, std::less<>> private_values;
@@ -30,11 +30,11 @@ class GivenState final : public follower::testing::EmptyState {
       return visit(key, value);
     });
   }
-  base::Result<std::optional<follower::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
+  base::Result<std::optional<committer::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
                                                                   base::ByteView key) const override {
     const auto found = private_values.find(key);
     return found == private_values.end() ? std::nullopt
-                                         : std::optional(follower::PrivateValue{.value = found->second, .version = {}});
+                                         : std::optional(committer::PrivateValue{.value = found->second, .version = {}});
   }
   base::Result<void> ScanPrivate(base::ByteView, base::ByteView, base::ByteView start, base::ByteView end,
                                  const std::function<bool(base::ByteView, base::ByteView)>& visit) const override {

@@ -28,21 +28,21 @@ using query::testing::OneTextOf;
 using query::testing::RandomJsonValue;
 
 // A frozen state that counts the values that are read, and may hide its indexes.
-class CountedState final : public follower::JudgedBlocks {
+class CountedState final : public committer::ValidatedBlocks {
  public:
-  CountedState(const JudgedBlocks& frozen, bool shows_indexes) : JudgedBlocks(frozen), shows_indexes_(shows_indexes) {}
+  CountedState(const ValidatedBlocks& frozen, bool shows_indexes) : ValidatedBlocks(frozen), shows_indexes_(shows_indexes) {}
 
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override {
     ++looked_up;
-    return JudgedBlocks::Get(name_space, key);
+    return ValidatedBlocks::Get(name_space, key);
   }
   base::Result<void> Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
                           const std::function<bool(base::ByteView, const state::StoredValue&)>& visit) const override {
     has_scanned = true;
-    return JudgedBlocks::Scan(name_space, start, end, visit);
+    return ValidatedBlocks::Scan(name_space, start, end, visit);
   }
-  const follower::OpenState* frozen_state() const override {
-    return shows_indexes_ ? JudgedBlocks::frozen_state() : nullptr;
+  const committer::OpenState* frozen_state() const override {
+    return shows_indexes_ ? ValidatedBlocks::frozen_state() : nullptr;
   }
 
   mutable std::size_t looked_up = 0;
@@ -67,7 +67,7 @@ class IndexedQueryTest : public ::testing::Test {
   IndexedQueryTest() { Open(disk_.OpenIndex("state").value()); }
 
   void Open(std::unique_ptr<base::KeyValueIndex> index) {
-    state_ = std::make_shared<follower::OpenState>(std::move(index));
+    state_ = std::make_shared<committer::OpenState>(std::move(index));
     state_->store.Open().value();
   }
   void Define(const std::vector<std::string>& definitions) {
@@ -79,7 +79,7 @@ class IndexedQueryTest : public ::testing::Test {
     }
   }
   void Build() {
-    for (bool has_more = true; has_more;) has_more = follower::UpdateIndexes(*state_, wanted_, 4000).value().has_more;
+    for (bool has_more = true; has_more;) has_more = committer::UpdateIndexes(*state_, wanted_, 4000).value().has_more;
   }
 
   // Writes one block for each element. An earlier release writes them without updating the indexes.
@@ -94,15 +94,15 @@ class IndexedQueryTest : public ::testing::Test {
       }
     }
     if (is_earlier_release) return state_->store.Write(changes, true);
-    return state_->store.Write(changes, true, follower::IndexChangesOf(*state_, changes).value());
+    return state_->store.Write(changes, true, committer::IndexChangesOf(*state_, changes).value());
   }
 
-  follower::JudgedBlocks Freeze() {
+  committer::ValidatedBlocks Freeze() {
     const ledger::BlockReader no_blocks(disk_, *state_->index, {});
-    return follower::JudgedBlocks(no_blocks, state_, 0).AtOneMoment().value();
+    return committer::ValidatedBlocks(no_blocks, state_, 0).AtOneMoment().value();
   }
 
-  IndexedAnswer Ask(const follower::JudgedBlocks& frozen, bool uses_indexes, const std::string& text, std::size_t max,
+  IndexedAnswer Ask(const committer::ValidatedBlocks& frozen, bool uses_indexes, const std::string& text, std::size_t max,
                     const std::string& bookmark = {}) const {
     const auto state = std::make_shared<CountedState>(frozen, uses_indexes);
     Simulation simulation(state, "tx");
@@ -126,7 +126,7 @@ class IndexedQueryTest : public ::testing::Test {
   }
 
   // Asks with and without indexes, expects the same, and returns the answer with them.
-  IndexedAnswer AskBothWays(const follower::JudgedBlocks& frozen, const std::string& text, std::size_t max,
+  IndexedAnswer AskBothWays(const committer::ValidatedBlocks& frozen, const std::string& text, std::size_t max,
                             const std::string& bookmark = {}) const {
     SCOPED_TRACE(fmt::format("{}, {} rows after '{}'", text, max, bookmark));
     IndexedAnswer indexed = Ask(frozen, true, text, max, bookmark);
@@ -158,9 +158,9 @@ class IndexedQueryTest : public ::testing::Test {
 
   test::ScratchFolder folder_;
   simulation::SimulatedDisk disk_;
-  std::shared_ptr<follower::OpenState> state_;
+  std::shared_ptr<committer::OpenState> state_;
   std::vector<query::Index> indexes_;
-  std::vector<follower::IndexedFields> wanted_;
+  std::vector<committer::IndexedFields> wanted_;
 };
 
 constexpr char kQueryOfOwner[] = R"({"selector":{"owner":"o7"}})";
@@ -240,7 +240,7 @@ TEST_F(IndexedQueryTest, AnIndexOfAnotherReleaseOfIcuIsNotUsedUntilItIsBuiltAgai
 TEST_F(IndexedQueryTest, AnUpgradeKeepsTheIndexesOnTheSameFieldsAndRemovesTheOthers) {
   Fill();
   Define({R"({"index":{"fields":[{"owner":"desc"}]},"name":"renamed"})"});
-  EXPECT_THAT(follower::UpdateIndexes(*state_, wanted_, 1).value().news,
+  EXPECT_THAT(committer::UpdateIndexes(*state_, wanted_, 1).value().news,
               ::testing::ElementsAre(R"(the index of chaincode 'cc' on "size" is removed)"));
   EXPECT_FALSE(AskBothWays(Freeze(), kQueryOfOwner, 100).has_scanned);
   Build();
@@ -254,7 +254,7 @@ TEST_F(IndexedQueryTest, NewIndexesAreBuiltInOnePassAndTheOldOnesGoOnlyThen) {
   Fill();
   Define({R"({"index":{"fields":["owner","size"]}})", R"({"index":{"fields":["size","owner"]}})"});
   using ::testing::EndsWith;
-  const auto step = [&] { return follower::UpdateIndexes(*state_, wanted_, 20'000).value().news; };
+  const auto step = [&] { return committer::UpdateIndexes(*state_, wanted_, 20'000).value().news; };
   EXPECT_THAT(step(), ::testing::ElementsAre(EndsWith("is being built"), EndsWith("is being built")));
   std::vector<std::string> news;
   for (int part = 0; part < 20 && news.empty(); ++part) {
@@ -396,7 +396,7 @@ class RandomIndexedQueryTest : public IndexedQueryTest {
       const std::vector<Values> blocks = {RandomBlock(4), RandomBlock(4)};
       EXPECT_EQ(Commit(blocks, /*is_earlier_release=*/random_.Chance(1, 20)).has_value(), !crashes);
     } else {
-      EXPECT_TRUE(follower::UpdateIndexes(*state_, wanted_, 1 + random_.Below(16'000)) || crashes);
+      EXPECT_TRUE(committer::UpdateIndexes(*state_, wanted_, 1 + random_.Below(16'000)) || crashes);
     }
     if (!crashes) return;
     disk_.CrashAt(0);
@@ -406,7 +406,7 @@ class RandomIndexedQueryTest : public IndexedQueryTest {
   }
 
   // Asks for some pages, of which the first may follow a bookmark of another query. Returns the rows that indexes gave.
-  std::size_t AskRandomly(const follower::JudgedBlocks& frozen) {
+  std::size_t AskRandomly(const committer::ValidatedBlocks& frozen) {
     const std::string text = RandomQuery();
     const std::size_t max = random_.Chance(1, 4) ? 100 : 1 + random_.Below(6);
     if (random_.Chance(5, 6)) bookmark_.clear();

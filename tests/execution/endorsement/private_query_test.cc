@@ -53,7 +53,7 @@ class CountedPrivateStore final : public base::KeyValueIndex {
     base::IndexBatch earlier;
     for (auto [key, value] : batch.changes) {
       const char kind = key.at(key.find('\0') + 1);
-      if (kind == privatedata::kUseKind) value->resize(value->size() - 2);  // The last field is the new one.
+      if (kind == privatestore::kUseKind) value->resize(value->size() - 2);  // The last field is the new one.
       if (!base::ByteView("noqv").contains(kind)) earlier.changes.emplace_back(key, value);
     }
     return real->Write(earlier, sync);
@@ -72,9 +72,9 @@ class CountedPrivateStore final : public base::KeyValueIndex {
   }
 };
 
-struct UnindexedHeldState final : privatedata::HeldState {
+struct UnindexedHeldState final : privatestore::HeldState {
   using HeldState::HeldState;
-  base::Result<std::shared_ptr<follower::PrivateCursor>> OpenPrivate(base::ByteView, base::ByteView,
+  base::Result<std::shared_ptr<committer::PrivateCursor>> OpenPrivate(base::ByteView, base::ByteView,
                                                                      const query::IndexRange&) const override {
     return nullptr;
   }
@@ -104,7 +104,7 @@ class PrivateQueryTest : public ::testing::Test {
     std::vector<grapevine::testing::PrivateWrite> writes;
     for (const auto& [key, value] : values) writes.push_back({key, value, value.empty()});
     const std::string rwset = grapevine::testing::WriteSet(writes);
-    store_.Hold({block, 0, "cc", "own"}, rwset, {privatedata::NamedKeyHashes(rwset), expires_with}, false).value();
+    store_.Hold({block, 0, "cc", "own"}, rwset, {privatestore::NamedKeyHashes(rwset), expires_with}, false).value();
     store_.Sync().value();
   }
   void Miss(const Values& values) {
@@ -143,12 +143,12 @@ class PrivateQueryTest : public ::testing::Test {
     }
   }
 
-  follower::JudgedBlocks Freeze() {
-    return follower::JudgedBlocks(ledger::BlockReader(state_disk_, *state_->index, {}), state_, 0)
+  committer::ValidatedBlocks Freeze() {
+    return committer::ValidatedBlocks(ledger::BlockReader(state_disk_, *state_->index, {}), state_, 0)
         .AtOneMoment()
         .value();
   }
-  base::Result<privatedata::IndexWork> Step() {
+  base::Result<privatestore::IndexWork> Step() {
     return store_.UpdateIndexes(Freeze(), &wanted_, readers_->Oldest(height_));
   }
   void Settle() {
@@ -156,7 +156,7 @@ class PrivateQueryTest : public ::testing::Test {
   }
 
   // `text` is a rich query, or the first key of a range.
-  Rows Ask(const std::shared_ptr<const follower::JudgedState>& state, const std::string& text, std::size_t max) {
+  Rows Ask(const std::shared_ptr<const committer::StateView>& state, const std::string& text, std::size_t max) {
     Simulation simulation(state, "tx");
     const auto source =
         text.starts_with('{')
@@ -176,29 +176,29 @@ class PrivateQueryTest : public ::testing::Test {
     }
     return rows;
   }
-  Rows ScanWith(const follower::JudgedBlocks& frozen, const std::string& start, const privatedata::ScanLimits& limits) {
+  Rows ScanWith(const committer::ValidatedBlocks& frozen, const std::string& start, const privatestore::ScanLimits& limits) {
     Rows rows;
     const auto add = [&](base::ByteView key, base::ByteView value) {
       rows.push_back(fmt::format("{}={}", key, value));
       return true;
     };
-    privatedata::CommittedValues(reader_, frozen).Scan("cc", "own", start, end_, add, limits).value();
+    privatestore::CommittedValues(reader_, frozen).Scan("cc", "own", start, end_, add, limits).value();
     return rows;
   }
   // Expects the same rows with and without indexes, and returns their number. The counts are those with indexes.
-  std::size_t AskBothWays(const follower::JudgedBlocks& frozen, const std::string& text, std::size_t max) {
+  std::size_t AskBothWays(const committer::ValidatedBlocks& frozen, const std::string& text, std::size_t max) {
     const Rows scanned = Ask(std::make_shared<UnindexedHeldState>(frozen, reader_), text, max);
     if (!text.starts_with('{')) {
       EXPECT_EQ(ScanWith(frozen, text, {.max_keys = 0, .max_bytes = 20'000}), ScanWith(frozen, text, {})) << text;
     }
-    EXPECT_EQ(Ask(std::make_shared<privatedata::HeldState>(frozen, reader_), text, max), scanned) << text;
+    EXPECT_EQ(Ask(std::make_shared<privatestore::HeldState>(frozen, reader_), text, max), scanned) << text;
     return scanned.size();
   }
-  bool HasIndex(const follower::JudgedBlocks& frozen, std::vector<std::string> columns = {}) const {
-    const privatedata::HeldState state(frozen, reader_);
+  bool HasIndex(const committer::ValidatedBlocks& frozen, std::vector<std::string> columns = {}) const {
+    const privatestore::HeldState state(frozen, reader_);
     return state.OpenPrivate("cc", "own", {.columns = std::move(columns), .first = {}, .end = "z"}).value() != nullptr;
   }
-  std::size_t Entries(char kind = privatedata::kEntryKind) {
+  std::size_t Entries(char kind = privatestore::kEntryKind) {
     index_.records = 0;
     index_.Scan(std::string("channel") + '\0' + kind, [](auto, auto) { return true; }).value();
     return index_.records;
@@ -207,14 +207,14 @@ class PrivateQueryTest : public ::testing::Test {
   test::ScratchFolder folder_;
   simulation::SimulatedDisk disk_;
   simulation::SimulatedDisk state_disk_;
-  std::shared_ptr<follower::OpenState> state_ =
-      std::make_shared<follower::OpenState>(state_disk_.OpenIndex("state").value());
+  std::shared_ptr<committer::OpenState> state_ =
+      std::make_shared<committer::OpenState>(state_disk_.OpenIndex("state").value());
   CountedPrivateStore index_;
-  privatedata::CommittedStore store_{index_, "channel"};
-  std::shared_ptr<privatedata::ReaderHeights> readers_ = std::make_shared<privatedata::ReaderHeights>();
-  privatedata::CommittedReader reader_{index_, "channel", readers_};
+  privatestore::CommittedStore store_{index_, "channel"};
+  std::shared_ptr<privatestore::ReaderHeights> readers_ = std::make_shared<privatestore::ReaderHeights>();
+  privatestore::CommittedReader reader_{index_, "channel", readers_};
   std::vector<query::Index> indexes_{query::ParseIndex(R"({"index":{"fields":["owner"]}})").value()};
-  std::vector<privatedata::IndexedCollection> wanted_{{{"cc", "own"}, {"owner"}}};
+  std::vector<privatestore::IndexedCollection> wanted_{{{"cc", "own"}, {"owner"}}};
   std::uint64_t height_ = 0;
   std::string end_;
   std::size_t parts_ = 0;
@@ -283,7 +283,7 @@ TEST_F(PrivateQueryTest, AQueryOutlivesTheIndexThatItReads) {
       const Rows rows = Ask(std::make_shared<UnindexedHeldState>(Freeze(), reader_), text, 1000);
       wanted_[0].columns = successor;
       after_first_row_ = [this] { Settle(); };
-      EXPECT_EQ(Ask(std::make_shared<privatedata::HeldState>(Freeze(), reader_), text, 1000), rows);
+      EXPECT_EQ(Ask(std::make_shared<privatestore::HeldState>(Freeze(), reader_), text, 1000), rows);
       EXPECT_FALSE(HasIndex(Freeze(), narrow));
     }
   }
@@ -292,7 +292,7 @@ TEST_F(PrivateQueryTest, AQueryOutlivesTheIndexThatItReads) {
 TEST_F(PrivateQueryTest, AContinuedQueryThatCannotGoOnFailsAsAPrivateOne) {
   Fill(0, 600, "ann");
   Settle();
-  const auto state = std::make_shared<privatedata::HeldState>(Freeze(), reader_);
+  const auto state = std::make_shared<privatestore::HeldState>(Freeze(), reader_);
   Simulation simulation(state, "tx");
   StateQueries queries(1000, 1U << 20U);
   const auto finish = [&](base::Result<QueryAnswer> answer) {
@@ -337,7 +337,7 @@ TEST_F(PrivateQueryTest, AnOlderStateKeepsItsRowsAndTheirOrderAcrossPurges) {
   Settle();
   const auto older = Freeze();
   const auto pinned = reader_.PinnedAt(height_);
-  const auto state = std::make_shared<privatedata::HeldState>(older, pinned);
+  const auto state = std::make_shared<privatestore::HeldState>(older, pinned);
   std::map<std::string, Rows> answers;
   for (const char* text :
        {"k0004", R"({"selector":{"owner":"ann"}})", R"({"selector":{},"sort":[{"owner":"desc"}]})"}) {
@@ -361,9 +361,9 @@ TEST_F(PrivateQueryTest, AnOlderStateKeepsItsRowsAndTheirOrderAcrossPurges) {
 TEST_F(PrivateQueryTest, AnOlderStateFailsInsteadOfLosingRowsIfTooMuchIsRemoved) {
   store_.SetRemovedSets(readers_->removed());
   Fill(0, 10, "ann");
-  const privatedata::HeldState older(Freeze(), reader_.PinnedAt(height_));
+  const privatestore::HeldState older(Freeze(), reader_.PinnedAt(height_));
   Purge("k0000");
-  store_.KeepForReaders({0, 0, "cc", "other"}, std::string(privatedata::RemovedSets::kMaxBytes, 'x'), height_);
+  store_.KeepForReaders({0, 0, "cc", "other"}, std::string(privatestore::RemovedSets::kMaxBytes, 'x'), height_);
   EXPECT_FALSE(older.ScanPrivate("cc", "own", "", "", [](auto, auto) { return true; }));
   EXPECT_TRUE(older.ReadPrivate("cc", "own", "k0001").value());
   EXPECT_EQ(AskBothWays(Freeze(), "", 100), 9U);
@@ -392,7 +392,7 @@ TEST_F(PrivateQueryTest, AnEarlierSetAnswersForAMissingOneWithTheSameValue) {
     Settle();
     for (const char* text : {"", R"({"selector":{"owner":"ann"}})"}) EXPECT_EQ(AskBothWays(Freeze(), text, 10), 3U);
     store_.Expire(10, 100).value();
-    EXPECT_EQ(Entries() + Entries(privatedata::kPrunedKind), 0U);
+    EXPECT_EQ(Entries() + Entries(privatestore::kPrunedKind), 0U);
   }
 }
 
@@ -422,7 +422,7 @@ TEST_F(PrivateQueryTest, TenTimesTheVersionsOfAKeyWithAMissingSetCostNoMoreRecor
     const auto read = [&](const std::string& missing) {
       Commit({{"key", missing}}, Fate::kMissing);
       index_.records = 0;
-      auto found = privatedata::HeldState(Freeze(), reader_).ReadPrivate("cc", "own", "key").value().value();
+      auto found = privatestore::HeldState(Freeze(), reader_).ReadPrivate("cc", "own", "key").value().value();
       records[versions] += index_.records;
       return found;
     };
@@ -535,14 +535,14 @@ TEST_F(PrivateQueryTest, PurgedAndExpiredKeysLeaveTheFiles) {
   Purge(purged);
   store_.Expire(2, 100).value();
   EXPECT_EQ(Entries(), 1U);
-  const privatedata::StoreChanges changes = store_.TakeChanges();
+  const privatestore::StoreChanges changes = store_.TakeChanges();
   EXPECT_EQ(changes.index_garbage.ranges.size(), 4U);
   simulation::World world(1);
-  privatedata::Compaction compaction(world.AddHost("peer").environment(), *index_.real, "channel");
-  compaction.Add(privatedata::Removal::kOther, {}, changes.index_garbage);
+  privatestore::Compaction compaction(world.AddHost("peer").environment(), *index_.real, "channel");
+  compaction.Add(privatestore::Removal::kOther, {}, changes.index_garbage);
   ASSERT_FALSE(changes.garbage.empty());
-  for (const privatedata::BlockRange& blocks : changes.garbage)
-    compaction.Add(privatedata::Removal::kOther, {blocks}, {});
+  for (const privatestore::BlockRange& blocks : changes.garbage)
+    compaction.Add(privatestore::Removal::kOther, {blocks}, {});
   world.scheduler().RunFor(std::chrono::minutes(1));
   index_.real.reset();  // RocksDB's threads have then deleted the replaced files.
   EXPECT_FALSE(is_in_a_file(purged));

@@ -164,7 +164,7 @@ TEST_F(RangeQueryTest, RecordsOnlyTheRowsOfItsAnswersAndTheNextOne) {
 }
 
 // Its key has a version in each block from `first` to 1000.
-struct LongHistoryState final : follower::testing::EmptyState {
+struct LongHistoryState final : committer::testing::EmptyState {
   base::Result<std::vector<state::Version>> VersionsOf(base::ByteView, base::ByteView, std::size_t max) const override {
     std::vector<state::Version> versions;
     for (std::uint64_t block = 1000; block > 0 && block >= first && versions.size() < max; --block)

@@ -10,15 +10,15 @@ namespace grapevine::endorsement::testing {
 
 namespace {
 
-void Hold(privatedata::CommittedStore& store, std::uint64_t block, std::uint64_t transaction,
+void Hold(privatestore::CommittedStore& store, std::uint64_t block, std::uint64_t transaction,
           const std::string& serialized) {
   rwset::TxPvtReadWriteSet sets;
   if (!sets.ParseFromString(serialized)) throw std::runtime_error("recorded private data does not decode");
   for (const rwset::NsPvtReadWriteSet& of : sets.ns_pvt_rwset()) {
     for (const rwset::CollectionPvtReadWriteSet& set : of.collection_pvt_rwset()) {
-      privatedata::SetFacts facts;
-      for (const std::string& hash : privatedata::WrittenKeyHashes(set.rwset())) facts.key_hashes += hash;
-      const privatedata::SetPlace place{.block = block,
+      privatestore::SetFacts facts;
+      for (const std::string& hash : privatestore::WrittenKeyHashes(set.rwset())) facts.key_hashes += hash;
+      const privatestore::SetPlace place{.block = block,
                                         .transaction = transaction,
                                         .chaincode = of.namespace_(),
                                         .collection = set.collection_name()};
@@ -30,16 +30,16 @@ void Hold(privatedata::CommittedStore& store, std::uint64_t block, std::uint64_t
 }  // namespace
 
 RecordedChannel::RecordedChannel(SimulatedWorld& world, const std::string& name, const RecordedChain& chain,
-                                 const follower::FollowerConfig& config)
+                                 const committer::CommitterConfig& config)
     : world_(world),
       chain_(chain),
       index_(disk_.OpenIndex("index").value()),
       ledger_(ledger::Ledger::Open(world.environment(), disk_, *index_, {"chains/" + name, name, {}, {}}).value()),
-      follower_(std::make_unique<follower::Follower>(world.environment(), *ledger_, folder_, name, config)) {
+      committer_(std::make_unique<committer::Committer>(world.environment(), *ledger_, folder_, name, config)) {
   for (const auto& [organization, unused] : chain.private_data) {
     auto& index = private_data_[organization] = disk_.OpenIndex(organization).value();
     views_[organization] =
-        std::make_unique<node::FollowingView>(*follower_, privatedata::CommittedReader(*index, "channel"));
+        std::make_unique<node::FollowingView>(*committer_, privatestore::CommittedReader(*index, "channel"));
   }
 }
 
@@ -47,7 +47,7 @@ void RecordedChannel::HoldPrivateData(std::uint64_t block) {
   for (const auto& [organization, blocks] : chain_.private_data) {
     const auto found = blocks.find(block);
     if (found == blocks.end()) continue;
-    privatedata::CommittedStore store(*private_data_[organization], "channel");
+    privatestore::CommittedStore store(*private_data_[organization], "channel");
     store.Load().value();
     for (const auto& [transaction, sets] : found->second) Hold(store, block, transaction, sets);
     store.Write().value();
@@ -59,10 +59,10 @@ void RecordedChannel::CommitTo(std::uint64_t block) {
     const std::uint64_t number = ledger_->height();
     HoldPrivateData(number);
     const base::Handle commit = ledger_->Commit(chain_.blocks.at(number), [this](const base::Result<void>& stored) {
-      if (stored) follower_->HeightChanged();
+      if (stored) committer_->HeightChanged();
     });
-    const auto is_judged = [&] { return follower_->height() > number; };
-    if (!world_.scheduler.RunUntil(is_judged, std::chrono::minutes(1))) {
+    const auto is_validated = [&] { return committer_->height() > number; };
+    if (!world_.scheduler.RunUntil(is_validated, std::chrono::minutes(1))) {
       throw std::runtime_error("block " + std::to_string(number) + " cannot be judged");
     }
   }

@@ -41,12 +41,12 @@ class RecordedChannel {
  public:
   // Both must outlive it.
   RecordedChannel(SimulatedWorld& world, const std::string& name, const RecordedChain& chain,
-                  const follower::FollowerConfig& config = {});
+                  const committer::CommitterConfig& config = {});
 
   // Up to this block, which is there, with its private data. Throws if it cannot be.
   void CommitTo(std::uint64_t block);
-  follower::ChannelView& Of(const std::string& organization) { return *views_.at(organization); }
-  follower::Follower& follower() { return *follower_; }
+  committer::ChannelView& Of(const std::string& organization) { return *views_.at(organization); }
+  committer::Committer& committer() { return *committer_; }
   ledger::Ledger& ledger() { return *ledger_; }
 
  private:
@@ -55,10 +55,10 @@ class RecordedChannel {
   SimulatedWorld& world_;
   const RecordedChain& chain_;
   simulation::SimulatedDisk disk_;
-  follower::testing::SimulatedStateFolder folder_{disk_};
+  committer::testing::SimulatedStateFolder folder_{disk_};
   std::unique_ptr<base::KeyValueIndex> index_;
   std::unique_ptr<ledger::Ledger> ledger_;
-  std::unique_ptr<follower::Follower> follower_;
+  std::unique_ptr<committer::Committer> committer_;
   std::map<std::string, std::unique_ptr<base::KeyValueIndex>> private_data_;  // by organisation, as all that follows
   std::map<std::string, std::unique_ptr<node::FollowingView>> views_;
 };

@@ -24,7 +24,7 @@ TEST(UnchangedDefinition, NoticesEachNewSequenceAndEachNewPackage) {
   int changes = 0;
   for (std::size_t block = 0; block < chain.blocks.size(); ++block) {
     channel.CommitTo(block);
-    const follower::JudgedBlocks state = channel.follower().blocks();
+    const committer::ValidatedBlocks state = channel.committer().blocks();
     const msp::ChannelConfigPtr config = channel.Of("Org1MSP").config();
     auto now = ListInvocable(state, *config, "Org1MSP", *packages.list()).value();
     for (const auto& [name, invocable] : before) {

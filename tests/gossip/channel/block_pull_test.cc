@@ -189,7 +189,7 @@ TEST_F(BlockPullTest, PartnersAreAliveEligibleAndOfTheOwnOrganisation) {
   std::ranges::sort(expected);
   base::Random random(1);
   std::vector<wire::PkiId> partners;
-  for (const gossip::Peer* peer : node_.blocks->Partners(random, 10)) partners.push_back(peer->pki_id);
+  for (const spreading::Peer* peer : node_.blocks->Partners(random, 10)) partners.push_back(peer->pki_id);
   EXPECT_EQ(partners, expected);
   node_.blocks->Leave();
   EXPECT_TRUE(node_.blocks->Partners(random, 10).empty());

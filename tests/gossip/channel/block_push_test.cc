@@ -39,8 +39,8 @@ TEST_F(BlockPushTest, AVerifiedBlockIsStoredPassedOnAndDelivered) {
   EXPECT_EQ(node_.accepted[0]->connection().pki_id, alice_.pki_id());
   EXPECT_EQ(node_.blocks->stored(), 1U);
   ASSERT_EQ(node_.EmittedBlocks().size(), 1U);
-  const gossip::Emission emission = node_.EmittedBlocks()[0];
-  EXPECT_EQ(emission.kind, gossip::EmissionKind::kBlock);
+  const spreading::Emission emission = node_.EmittedBlocks()[0];
+  EXPECT_EQ(emission.kind, spreading::EmissionKind::kBlock);
   EXPECT_EQ(emission.envelope, Data(3, block));
   EXPECT_EQ(emission.channel, kMyChannel);
   EXPECT_EQ(emission.key.view(), msp::ParseBlock(block)->header.Hash().view());

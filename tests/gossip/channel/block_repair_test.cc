@@ -218,7 +218,7 @@ TEST_F(BlockRepairTest, OnlyLivingMembersOfTheOwnOrganisationAreAsked) {
     Introduce(node_, *peer);
     Publish(*peer, Chain(5));
   }
-  node_.peers.alive.erase(std::ranges::find(node_.peers.alive, dead.pki_id(), &gossip::Peer::pki_id));
+  node_.peers.alive.erase(std::ranges::find(node_.peers.alive, dead.pki_id(), &spreading::Peer::pki_id));
   node_.peers.dead.push_back(dead.peers.self);
   SendStateInfo(gone, node_, 5, true);
   for (BlockNode* peer : {&foreign, &dead, &gone}) node_.blocks->PeerHeight(peer->pki_id(), 5);

@@ -11,7 +11,7 @@ namespace {
 class BlockRulesTest : public PlayedPeersTest {
  protected:
   int Forwarded() const {
-    return static_cast<int>(std::ranges::count(node_.emitted, gossip::EmissionKind::kBlock, &gossip::Emission::kind));
+    return static_cast<int>(std::ranges::count(node_.emitted, spreading::EmissionKind::kBlock, &spreading::Emission::kind));
   }
   void StartSending(PlayedPeer& sender, const wire::Envelope& message) {
     sender.comm.Send(message, {node_.peers.self.remote()});
@@ -330,14 +330,14 @@ TEST_F(BlockRulesTest, ABlockTooFarAboveTheLedgerIsVerifiedAgainAndDeliveredLate
   EXPECT_EQ(delivered_at(1), "2 ");
   EXPECT_EQ(delivered_at(2), "3 ");
   blocks().Discard(4);
-  node_.crypto.judge_block = [](const base::Bytes&) {
+  node_.crypto.validate_block = [](const base::Bytes&) {
     return base::Result<void>(base::Fail(base::ErrorCode::kDenied, "the orderer was removed"));
   };
   EXPECT_EQ(delivered_at(4), "");
   EXPECT_EQ(blocks().NextHeld(2), 3U);
   EXPECT_EQ(blocks().NextHeld(3), 6U);
   EXPECT_EQ(blocks().NextHeld(6), UINT64_MAX);
-  node_.crypto.judge_block = nullptr;
+  node_.crypto.validate_block = nullptr;
   Receive(peer_, Data(7));
   blocks().SetLedgerHeight(5);
   channel_->Leave();

@@ -64,10 +64,10 @@ struct BlockNode : TestNode {
     for (const Delivery& delivery : delivered) numbers.push_back(delivery.number);
     return numbers;
   }
-  std::vector<gossip::Emission> EmittedBlocks() const {
-    std::vector<gossip::Emission> blocks_emitted;
-    for (const gossip::Emission& emission : emitted) {
-      if (emission.kind == gossip::EmissionKind::kBlock) blocks_emitted.push_back(emission);
+  std::vector<spreading::Emission> EmittedBlocks() const {
+    std::vector<spreading::Emission> blocks_emitted;
+    for (const spreading::Emission& emission : emitted) {
+      if (emission.kind == spreading::EmissionKind::kBlock) blocks_emitted.push_back(emission);
     }
     return blocks_emitted;
   }
@@ -91,7 +91,7 @@ struct BlockNode : TestNode {
   }
 
   bool silent = false;  // receives and does nothing
-  gossip::Ticket ticket = std::make_shared<int>(0);
+  spreading::Ticket ticket = std::make_shared<int>(0);
   StateInfoExchange state_infos;
   std::vector<Delivery> delivered;
   std::vector<comm::ReceivedMessagePtr> accepted;

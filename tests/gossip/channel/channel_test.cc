@@ -44,7 +44,7 @@ class ChannelTest : public ChannelWorld {
   }
   static wire::Content Hello() { return wire::PullHello{.nonce = 5, .type = wire::PullType::kBlock}; }
 
-  gossip::Ticket ticket_ = std::make_shared<int>(0);
+  spreading::Ticket ticket_ = std::make_shared<int>(0);
   std::vector<std::pair<std::uint64_t, std::uint64_t>> blocks_;  // number, epoch
   std::vector<comm::ReceivedMessagePtr> delivered_;
   std::unique_ptr<Channel> channel_;

@@ -52,7 +52,7 @@ TEST_F(ServiceRulesTest, EachMessageReachesItsHandlerAndItsSubscribers) {
   const auto note_in = [](std::string& text) {
     return [&text](const comm::ReceivedMessagePtr& got) { text.append(wire::TypeName(got->message().content)) += " "; };
   };
-  gossip::Dispatcher& dispatcher = At(1).dispatcher();
+  spreading::Dispatcher& dispatcher = At(1).dispatcher();
   const base::Handle handlers[] = {dispatcher.Register<wire::LeadershipMessage>(kMyChannel, note_in(handled)),
                                    dispatcher.Register<wire::StateInfo>("", note_in(handled)),
                                    dispatcher.Register<wire::StateRequest>(kMyChannel, note_in(handled)),
@@ -90,7 +90,7 @@ TEST_F(ServiceRulesTest, CriteriaChooseThePeersAndDemandTheirAcknowledgements) {
     RunFor(200ms);
     return outcome;
   };
-  const auto is_first = [&](const gossip::Peer& peer) { return peer.pki_id == At(1).Self().pki_id; };
+  const auto is_first = [&](const spreading::Peer& peer) { return peer.pki_id == At(1).Self().pki_id; };
   EXPECT_EQ(send({100ms, 1, 3, is_first, kMyChannel}), "ok");
   EXPECT_EQ(send({100ms, 2, 3, is_first, kMyChannel}), "2 peers must acknowledge and only 1 can be asked");
   EXPECT_EQ(send({100ms, 3, 3, nullptr, kMyChannel}), "3 peers must acknowledge and only 2 can be asked");
@@ -194,7 +194,7 @@ TEST_F(ServiceRulesTest, AHiddenPeerTellsOnlyItsOrganisationOfAFormerChannel) {
 TEST_F(ServiceRulesTest, OnlyAPeerThatPushesAlongTreesAndRepairsHasTheMark) {
   std::vector<GossipConfig> configs(6);
   configs[1].channel.announces_blocks = false;
-  configs[2].router.push = gossip::PushKind::kRandom;
+  configs[2].router.push = spreading::PushKind::kRandom;
   configs[3].emitter.propagate_iterations = 0;
   configs[4].channel.repair_attempts = 0;
   configs[5].models_fabric = true;

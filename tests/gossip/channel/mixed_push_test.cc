@@ -28,8 +28,8 @@ class SponsorTest : public PlayedPeersTest {
 
   // Returns the peers that get block 1 itself.
   std::vector<wire::PkiId> Pushed(const Sender& sender = {}) {
-    gossip::Candidates members;
-    for (const gossip::Peer& peer : node_.peers.alive) {
+    spreading::Candidates members;
+    for (const spreading::Peer& peer : node_.peers.alive) {
       if (peer.pki_id != node_.peers.self.pki_id) members.Add(peer);
     }
     block_.received_from = sender;
@@ -68,7 +68,7 @@ class SponsorTest : public PlayedPeersTest {
   static constexpr PeerTraits kFabric{.nonce = 0};
   static constexpr PeerTraits kFarFabric{.nonce = 0, .latency = kFarLatency};
   BlockWindow window_{10, 100, 1h};
-  gossip::Emission block_;
+  spreading::Emission block_;
   std::uint64_t keys_ = 0;
   int announcements_ = 0;
   std::optional<MixedPush> push_;

@@ -75,13 +75,13 @@ struct PlayedPeer : TestNode {
 };
 
 // All ledgers begin with height 1. Periodic requests are off, unless a test sets their interval and calls Join.
-class PlayedPeersTest : public ChannelWorld, private gossip::ChannelDirectory {
+class PlayedPeersTest : public ChannelWorld, private spreading::ChannelDirectory {
  protected:
   PlayedPeersTest() {
     authority_.SetReaders("other", {kOrg3});
     config_.request_state_info_interval = config_.pull.pull_interval = 1000h;
     config_.repair_jitter_min = config_.repair_jitter_max = 100ms;
-    node_.route = [this](const std::vector<gossip::Emission>& batch) { router_.Route(batch); };
+    node_.route = [this](const std::vector<spreading::Emission>& batch) { router_.Route(batch); };
     Join();
   }
 
@@ -176,7 +176,7 @@ class PlayedPeersTest : public ChannelWorld, private gossip::ChannelDirectory {
 
   base::Bytes orderer_ = authority_.Issue(simulation::kOrdererMspId, "orderer");
   std::uint64_t sequence_ = 0;
-  gossip::Router router_{node_.host.environment(), node_.comm, node_.peers, *this, {}};
+  spreading::Router router_{node_.host.environment(), node_.comm, node_.peers, *this, {}};
 };
 
 }  // namespace grapevine::channel

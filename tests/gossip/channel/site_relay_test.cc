@@ -40,7 +40,7 @@ TEST_F(FarSiteTest, APeerWithNearAndFarSiblingsNamesItsSiteByTheSmallestPkiId) {
   wire::PkiId smallest = node_.peers.self.pki_id = *wire::PkiId::From(std::string(32, '\xff'));
   for (int i = 0; i < 6; ++i) {
     smallest = std::min(smallest, Meet().pki_id());
-    EXPECT_EQ(site(), gossip::Candidates::WordOf(smallest) >> 16);
+    EXPECT_EQ(site(), spreading::Candidates::WordOf(smallest) >> 16);
   }
   node_.peers.self.pki_id = *wire::PkiId::From(std::string(32, '\1'));
   EXPECT_EQ(site(), 0x010101010101U);

@@ -26,7 +26,7 @@ TEST_F(StateInfoAcceptTest, APushedStateInfoIsCachedForwardedAndDelivered) {
   EXPECT_EQ(exchange_->Find(alice.pki_id)->peer.endpoint, "alice:7051");
   EXPECT_TRUE(exchange_->Holds(state_info));
   ASSERT_EQ(node_.emitted.size(), 1U);
-  EXPECT_EQ(node_.emitted[0].kind, gossip::EmissionKind::kStateInfo);
+  EXPECT_EQ(node_.emitted[0].kind, spreading::EmissionKind::kStateInfo);
   EXPECT_EQ(node_.emitted[0].channel, kMyChannel);
   EXPECT_EQ(node_.emitted[0].originator, alice.pki_id);
   EXPECT_EQ(node_.emitted[0].received_from, bob.pki_id);
@@ -243,7 +243,7 @@ TEST_F(StateInfoAcceptTest, AnOrganisationThatLeavesTakesItsStateInfosWithIt) {
   EXPECT_EQ(node_.Refused("state_info", "organization"), 1U);
 }
 
-// A signature that is being checked while the configuration changes is judged by the new one.
+// A signature that is being checked while the configuration changes is validated under the new one.
 TEST_F(StateInfoAcceptTest, AVerdictUnderAnEarlierConfigurationCountsForNothing) {
   const auto bob = AddPeer("bob", kOrg2);
   Push(bob, StateInfoOf(bob, {7, 1}));

@@ -15,20 +15,20 @@ using Turn = StateInfoSchedule::Members;
 
 class StateInfoScheduleTest : public ::testing::Test {
  protected:
-  static gossip::Peer PeerOf(char letter) {
-    gossip::Peer peer;
+  static spreading::Peer PeerOf(char letter) {
+    spreading::Peer peer;
     peer.pki_id = *wire::PkiId::From(std::string(wire::PkiId::kSize, letter));
     return peer;
   }
-  void Cache(const gossip::Peer& peer, wire::PeerTime timestamp) {
+  void Cache(const spreading::Peer& peer, wire::PeerTime timestamp) {
     cache_.Put({.peer = peer, .properties = {}, .timestamp = timestamp, .state_info = {}});
   }
   Turn TellAt(int second) { return schedule_.ToTell({&a_, &c_, &d_}, base::SteadyTime(std::chrono::seconds(second))); }
 
-  const gossip::Peer a_ = PeerOf('a');
-  const gossip::Peer self_ = PeerOf('b');
-  const gossip::Peer c_ = PeerOf('c');
-  const gossip::Peer d_ = PeerOf('d');
+  const spreading::Peer a_ = PeerOf('a');
+  const spreading::Peer self_ = PeerOf('b');
+  const spreading::Peer c_ = PeerOf('c');
+  const spreading::Peer d_ = PeerOf('d');
   StateInfoCache cache_;
   StateInfoSchedule schedule_{cache_, self_.pki_id};
 };

@@ -67,7 +67,7 @@ TEST_F(StateInfoSnapshotTest, AFabricPeerReadsTheBestKnownAuthorsFirst) {
   // The order follows the membership, although no state info changes.
   for (const auto& pki_id : dead) {
     node_.peers.dead.push_back(*node_.peers.Find(pki_id));
-    std::erase_if(node_.peers.alive, [&](const gossip::Peer& peer) { return peer.pki_id == pki_id; });
+    std::erase_if(node_.peers.alive, [&](const spreading::Peer& peer) { return peer.pki_id == pki_id; });
   }
   RunFor(ChannelConfig().foreign_snapshot_age);
   std::vector<wire::PkiId> expected = {node_.pki_id()};

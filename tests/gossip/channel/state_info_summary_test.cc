@@ -137,7 +137,7 @@ TEST_F(SummaryExchangeTest, AHiddenSiblingIsNeitherInAForeignSummaryNorInTheAnsw
   PlayedPeer& foreign = Meet({.roles = kDocumentedSummaryRole, .organization = kOrg2});
   const PlayedPeer& listed = Meet();
   const PlayedPeer& hidden = Meet();
-  std::ranges::find(node_.peers.alive, hidden.pki_id(), &gossip::Peer::pki_id)->external_endpoint.clear();
+  std::ranges::find(node_.peers.alive, hidden.pki_id(), &spreading::Peer::pki_id)->external_endpoint.clear();
   EXPECT_EQ(AnswerTo(foreign, {}), (std::set{foreign.pki_id(), listed.pki_id()}));
   JoinWithRounds();
   const StateInfoSummary summary = NextSummary(foreign).value();

@@ -50,7 +50,7 @@ struct TestNode {
         comm(on.environment(), on.transport(), on.server(), mapper, crypto),
         rounds(on.environment(), [this] { return peers.unchanged_since; }),
         verifier(on.environment(), mapper, crypto),
-        emitter(on.environment(), {}, [this](const std::vector<gossip::Emission>& batch) {
+        emitter(on.environment(), {}, [this](const std::vector<spreading::Emission>& batch) {
           emitted.insert(emitted.end(), batch.begin(), batch.end());
           if (route) route(batch);
         }) {
@@ -88,11 +88,11 @@ struct TestNode {
   ScriptedCrypto crypto;
   msp::IdentityMapper mapper;
   comm::Comm comm;
-  gossip::Rounds rounds;
-  gossip::EnvelopeVerifier verifier;
-  std::vector<gossip::Emission> emitted;
-  gossip::Emitter::Route route;  // If this is set, it also gets the emissions.
-  gossip::Emitter emitter;
+  spreading::Rounds rounds;
+  spreading::EnvelopeVerifier verifier;
+  std::vector<spreading::Emission> emitted;
+  spreading::Emitter::Route route;  // If this is set, it also gets the emissions.
+  spreading::Emitter emitter;
   GivenPeers peers;
 };
 
@@ -222,7 +222,7 @@ class StateInfoTest : public ChannelWorld {
     return published;
   }
 
-  gossip::Ticket ticket_ = std::make_shared<int>(0);
+  spreading::Ticket ticket_ = std::make_shared<int>(0);
   std::vector<std::pair<wire::PkiId, std::uint64_t>> heights_;
   std::size_t member_changes_ = 0;
   std::vector<comm::ReceivedMessagePtr> added_;

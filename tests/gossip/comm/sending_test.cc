@@ -148,7 +148,7 @@ TEST_F(SendingTest, LivenessOvertakesQueuedBulk) {
   EXPECT_EQ(right.received[0], "alive 1");
 }
 
-// As gossip sends them (gossip::EmitterConfig::max_patient_burst); peer.gossip.sendBuffSize is 20 by default.
+// As gossip sends them (spreading::EmitterConfig::max_patient_burst); peer.gossip.sendBuffSize is 20 by default.
 TEST_F(SendingTest, ABurstOfAliveMessagesNeedsNoQueue) {
   CommConfig config;
   config.send_buffer = 1;

@@ -31,7 +31,7 @@ TEST_F(ElectorTest, AnElectionEndsWhenTheBetterOneHasLeft) {
   EXPECT_EQ(TakeLog(), (Log{"6000 reach", "10000 proposal", "11000 gained", "11000 declaration"}));
 }
 
-// One that stood in for others while it was far behind is judged like anybody once somebody else has led.
+// One that stood in for others while it was far behind is treated like any peer once somebody else has led.
 TEST_F(ElectorTest, WhoStoodInOnceDoesNotLeadFarBehindForEver) {
   Add(7, 1000);
   Add(8, 1000);

@@ -229,7 +229,7 @@ TEST(LeaderSuccession, AFollowerWaitsWhileALargeMessageOfTheLeaderArrivesUnlessI
     Succession peers("Gs");
     peers.Lead(15s);
     peers.network().AddSite({&peers.standby()}, {.download = 20'000});
-    const gossip::Peer follower = peers.leader().gossip().Peers().at(0);
+    const spreading::Peer follower = peers.leader().gossip().Peers().at(0);
     const auto large = wire::NewMessage(wire::LeadershipMessage(), std::string(400'000, 'x'));
     peers.leader().gossip().comm().Send(wire::UnsignedEnvelope(large), {{follower.endpoint, follower.pki_id}});
     peers.scheduler().RunFor(7s);

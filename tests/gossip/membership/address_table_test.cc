@@ -47,7 +47,7 @@ class AddressTableTest : public ::testing::Test {
       return base::Handle([this, timer] { ++withdrawn_; });
     };
     addresses_ = std::make_unique<AddressTable>(environment_, *node_.comm, config_, self_, members_, introduce,
-                                                [this](const gossip::Peer& dead) { asked_.push_back(dead.pki_id); });
+                                                [this](const spreading::Peer& dead) { asked_.push_back(dead.pki_id); });
   }
 
   void See(const CommNode& peer) {
@@ -88,7 +88,7 @@ class AddressTableTest : public ::testing::Test {
   WarningsKept log_;
   base::Environment environment_ = node_.host.environment();
   const MembershipConfig config_{};
-  const gossip::Peer self_{node_.pki_id(), "self:7051", "self:7051", kOrg1};
+  const spreading::Peer self_{node_.pki_id(), "self:7051", "self:7051", kOrg1};
   MemberTable members_{1000, 0, kOrg1};
   std::vector<wire::PkiId> asked_;
   std::unique_ptr<AddressTable> addresses_;
@@ -163,7 +163,7 @@ TEST_F(AddressTableTest, AnIntroductionWaitsWhileThePeersDataArrivesButNotForEve
   constexpr std::size_t kRate = 20'000;
   const base::Environment environment = node_.host.environment();
   const MembershipConfig config;
-  const gossip::Peer self{};
+  const spreading::Peer self{};
   OwnAlive own(environment, node_.crypto, config, node_.pki_id(), {});
   Requester requester(environment, *node_.comm, config, self, own);
   for (const auto& [busy, waited] : {std::pair{1U, 5}, std::pair{15U, 16}, std::pair{60U, 30}}) {

@@ -40,7 +40,7 @@ struct CommNode {
   simulation::SimulatedCrypto crypto;
   msp::IdentityMapper mapper;
   std::unique_ptr<comm::Comm> comm;
-  gossip::Rounds rounds;
+  spreading::Rounds rounds;
 };
 
 }  // namespace grapevine::membership

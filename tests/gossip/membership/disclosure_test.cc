@@ -11,7 +11,7 @@ namespace {
 
 constexpr char kOwn[] = "Org1MSP";
 
-gossip::Peer PeerOf(const std::string& organization, bool external) {
+spreading::Peer PeerOf(const std::string& organization, bool external) {
   return {.pki_id = {},
           .endpoint = "inside:7051",
           .external_endpoint = external ? "outside:7051" : "",

@@ -67,7 +67,7 @@ TEST_F(AliveTest, OnlyRoutineIsPassedOnWithPatience) {
     node_->emissions.clear();
     messenger_->Send(*node_, messenger_->Alive({.time = Fresh(sequence), .embed_identity = true}));
     Run(1100ms);
-    return std::ranges::find(node_->emissions, messenger_->pki_id(), &gossip::Emission::originator)->patience;
+    return std::ranges::find(node_->emissions, messenger_->pki_id(), &spreading::Emission::originator)->patience;
   };
   EXPECT_EQ(from_author(1), std::nullopt);
   EXPECT_EQ(from_author(2), 0s) << "the view is in motion";
@@ -137,7 +137,7 @@ TEST_F(AliveTest, TheKeyOfAnAliveMessageIsItsPeriod) {
   EXPECT_NE(second, first);
   EXPECT_EQ(key({started, to_the_next + 12}), second);
   EXPECT_NE(key({started, to_the_next + 13}), second);
-  const auto own = [&] { return std::ranges::find(node_->emissions, node_->pki_id(), &gossip::Emission::originator); };
+  const auto own = [&] { return std::ranges::find(node_->emissions, node_->pki_id(), &spreading::Emission::originator); };
   while (own() == node_->emissions.end()) Run(1s);
   EXPECT_EQ(key(node_->discovery.Lookup(node_->pki_id())->timestamp), own()->key) << "that of its own ones too";
 }

@@ -30,7 +30,7 @@ struct DiscoveryNode {
         mapper(on.environment(), crypto, identity),
         comm(on.environment(), on.transport(), on.server(), mapper, crypto),
         rounds(on.environment(), [this] { return settles ? discovery.UnchangedSince() : base::SteadyTime::max(); }),
-        emitter(on.environment(), {}, [this](const std::vector<gossip::Emission>& batch) { Route(batch); }),
+        emitter(on.environment(), {}, [this](const std::vector<spreading::Emission>& batch) { Route(batch); }),
         verifier(on.environment(), mapper, crypto),
         discovery(on.environment(), {comm, rounds, mapper, crypto, emitter, verifier}, std::move(config)),
         intake(on.metrics(),
@@ -38,16 +38,16 @@ struct DiscoveryNode {
                            [](const comm::ReceivedMessage& message) {
                              return wire::IsDiscoveryMessage(message.message()) && wire::HasLegalTag(message.message());
                            }),
-               gossip::IntakeConfig{}, [this](const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
+               spreading::IntakeConfig{}, [this](const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
                  discovery.Handle(message, ticket);
                }) {
     changes = discovery.OnChange([this] { ++changed; });
   }
 
-  void Route(const std::vector<gossip::Emission>& batch) {
-    for (const gossip::Emission& emission : batch) {
+  void Route(const std::vector<spreading::Emission>& batch) {
+    for (const spreading::Emission& emission : batch) {
       emissions.push_back(emission);
-      for (const gossip::Peer& peer : discovery.Alive()) {
+      for (const spreading::Peer& peer : discovery.Alive()) {
         if (peer.pki_id == emission.received_from || peer.pki_id == emission.originator) continue;
         const bool own = peer.organization == discovery.Self().organization;
         comm.Send(own ? emission.envelope : emission.envelope.WithoutSecret(), {peer.remote()});
@@ -76,14 +76,14 @@ struct DiscoveryNode {
   msp::IdentityMapper mapper;
   comm::Comm comm;
   bool settles = false;  // for the rounds
-  gossip::Rounds rounds;
-  gossip::Emitter emitter;
-  gossip::EnvelopeVerifier verifier;
+  spreading::Rounds rounds;
+  spreading::Emitter emitter;
+  spreading::EnvelopeVerifier verifier;
   Discovery discovery;
-  gossip::Intake intake;
+  spreading::Intake intake;
   base::Handle changes;
   std::size_t changed = 0;
-  std::vector<gossip::Emission> emissions;
+  std::vector<spreading::Emission> emissions;
 };
 
 // What an alive message is to say.

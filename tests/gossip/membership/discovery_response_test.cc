@@ -103,7 +103,7 @@ TEST_F(ResponseTest, KnownElementsCountAsSuchInAnyOrder) {
 }
 
 // Given a response with elements that are no alive messages, then these are counted, and the others are taken.
-TEST_F(ResponseTest, EachElementIsJudgedByItself) {
+TEST_F(ResponseTest, EachElementIsValidatedByItself) {
   const auto a = Known("a");
   const auto b = Known("b");
   const auto garbage = wire::Envelope::Make("garbage", "signature");

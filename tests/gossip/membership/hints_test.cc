@@ -33,7 +33,7 @@ class HintRulesTest : public DiscoveryFixture {
   std::vector<StoredMembers> stored_;
   const MembershipConfig config_{
       .store_members = [this](const std::string& text) { stored_.push_back(DecodeStoredMembers(text).value()); }};
-  const gossip::Peer self_{node_.pki_id(), "node:1", "node:1", kOrg1};
+  const spreading::Peer self_{node_.pki_id(), "node:1", "node:1", kOrg1};
   MemberTable table_{1000, 0, kOrg1};
   AddressTable hints_{
       environment_,

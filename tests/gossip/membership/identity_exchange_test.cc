@@ -89,7 +89,7 @@ class IdentityExchangeTest : public ::testing::Test {
 
   // Hands an update to the node as its engine would.
   void Give(ExchangeNode& node, const std::vector<wire::Envelope>& items,
-            const gossip::Ticket& ticket = std::make_shared<int>()) {
+            const spreading::Ticket& ticket = std::make_shared<int>()) {
     wire::PullUpdate update;
     update.data = items;
     update.type = wire::PullType::kIdentity;
@@ -235,7 +235,7 @@ TEST_F(IdentityExchangeTest, WhoSeesWhat) {
 
   node.view.self.external_endpoint = "node:1";
   EXPECT_TRUE(node.Serves(org2, node.pki_id()));
-  std::erase_if(node.view.alive, [&](const gossip::Peer& peer) { return peer.pki_id == own_visible.pki_id(); });
+  std::erase_if(node.view.alive, [&](const spreading::Peer& peer) { return peer.pki_id == own_visible.pki_id(); });
   EXPECT_FALSE(node.Serves(org2, own_visible.pki_id()));  // no longer a member
 }
 

@@ -19,7 +19,7 @@ class MemberBookkeepingTest : public DiscoveryFixture {
   }
   std::string Due() {
     std::string names;
-    for (const gossip::Peer& peer : watch_.Due(Now())) names += peer.endpoint[0];
+    for (const spreading::Peer& peer : watch_.Due(Now())) names += peer.endpoint[0];
     return names;
   }
 
@@ -96,7 +96,7 @@ TEST_F(MemberBookkeepingTest, HintsAreBoundedAndOnlyLostMembersAreStored) {
   const base::Environment environment = node.host.environment();
   StoredMembers stored;
   config_.store_members = [&](const std::string& text) { stored = DecodeStoredMembers(text).value(); };
-  const gossip::Peer self{node.pki_id(), "node:1", "node:1", kOrg1};
+  const spreading::Peer self{node.pki_id(), "node:1", "node:1", kOrg1};
   AddressTable hints(environment, *node.comm, config_, self, table_, nullptr, nullptr);
   const auto attempts_after_hints = [&](char author) {
     for (const char* unusable : {"no port", "\x7f:1"}) hints.AddAuthor(IdOf('t'), IdOf(author), unusable, false);
@@ -158,7 +158,7 @@ TEST_F(MemberBookkeepingTest, ARequestThatCannotBeSignedOrIsCancelledIsNotSent) 
   const base::Environment environment = node.host.environment();
   OwnAlive own(environment, node.crypto, config_, node.pki_id(), {});
   Requester requester(environment, node.comm, config_, node.discovery.Self(), own);
-  const gossip::Peer peer{stranger.pki_id(), stranger.node.host.endpoint(), {}, kOrg1};
+  const spreading::Peer peer{stranger.pki_id(), stranger.node.host.endpoint(), {}, kOrg1};
   const comm::ConnectionInfo remote{peer.pki_id, {}, kOrg1, {}, {}, {}};
   node.crypto.failing_signatures = 1;
   requester.Ask({peer}, Requester::News::kFresh);

@@ -117,7 +117,7 @@ TEST_F(MemberRulesTest, WithoutTheScheduleAPeerAsksAndForwardsAsFabricDoes) {
     Run(5s);
   }
   Run(1min);
-  EXPECT_EQ(std::ranges::count(node.emissions, foreign.pki_id(), &gossip::Emission::originator), 8);
+  EXPECT_EQ(std::ranges::count(node.emissions, foreign.pki_id(), &spreading::Emission::originator), 8);
   EXPECT_EQ(node.Counter("gossip_membership_heartbeats"), foreign.Received<wire::AliveMessage>().size());
   EXPECT_EQ(foreign.Received<wire::MembershipRequest>().at(0)->message().nonce, kFreshAnswerNonce);
   EXPECT_EQ(node.discovery.sizes().tombstones, 2U);
@@ -137,7 +137,7 @@ TEST_F(MemberRulesTest, OnlyDirectForeignHeartbeatsInAConsortiumAreLeftToTheirAu
     }
     Relay(Stranger::Response({AliveOf("sibling")}), 2s);
     const auto forwarded = [&](const Stranger& author) {
-      return std::ranges::count(node.emissions, author.pki_id(), &gossip::Emission::originator);
+      return std::ranges::count(node.emissions, author.pki_id(), &spreading::Emission::originator);
     };
     EXPECT_EQ(forwarded(foreign), is_consortium ? 0 : 1);
     EXPECT_EQ(forwarded(relayed), 1);

@@ -85,7 +85,7 @@ TEST_F(MemberScheduleTest, AForeignHeartbeatIsForwardedUnlessItsAuthorSendsItToA
     node.emissions.clear();
     member.Send(node, member.Alive({.time = {StartedAgo(node, 0s), 1}, .external = member.node.host.endpoint()}));
     Run(2s);
-    return std::ranges::count(node.emissions, member.pki_id(), &gossip::Emission::originator);
+    return std::ranges::count(node.emissions, member.pki_id(), &spreading::Emission::originator);
   };
   for (std::size_t i = 1; i < MemberWatch::kRegularHeartbeats; ++i) EXPECT_EQ(forwarded_after(10s), 1);
   EXPECT_EQ(forwarded_after(10s), 0);
@@ -190,7 +190,7 @@ TEST_F(MemberScheduleTest, OnlyAConsortiumForwardsAForeignPeersIntroduction) {
     }
     Run(6s);
     EXPECT_TRUE(node.IsAlive(peer.pki_id()));
-    return std::ranges::count(node.emissions, peer.pki_id(), &gossip::Emission::originator) > 0;
+    return std::ranges::count(node.emissions, peer.pki_id(), &spreading::Emission::originator) > 0;
   };
   for (int foreign = 0; foreign < 5; ++foreign) EXPECT_EQ(is_forwarded(kOrg2), foreign > 3) << foreign;
   EXPECT_FALSE(is_forwarded(kOrg1));

@@ -27,8 +27,8 @@ class PrivateBookkeepingTest : public ::testing::Test {
  protected:
   PrivateBookkeepingTest() { host_.SetLog(&log_); }
 
-  static SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
-  static MissingSet MissingAt(const SetPlace& place) { return {place, "id", "hash", {"Org1MSP"}, {}}; }
+  static privatestore::SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
+  static privatestore::MissingSet MissingAt(const privatestore::SetPlace& place) { return {place, "id", "hash", {"Org1MSP"}, {}}; }
   static std::string Hash(const std::string& text) { return crypto::Sha256(text).ToString(); }
   std::string TakeLog() {
     std::string all;
@@ -67,7 +67,7 @@ TEST_F(PrivateBookkeepingTest, CarriedSetsAreBoundedAndGiveTheirRoomBack) {
 }
 
 TEST_F(PrivateBookkeepingTest, RequestsFollowTheSizeOfAnswersAndSpareASilentPeer) {
-  const PrivateDataLimits limits{.max_asked_peers = 1, .good_answer_bytes = 100};
+  const privatestore::PrivateDataLimits limits{.max_asked_peers = 1, .good_answer_bytes = 100};
   Givers givers(host_.random(), limits);
   std::vector<channel::ChannelMember> members(1);
   members[0].peer.organization = "Org1MSP";
@@ -93,14 +93,14 @@ TEST_F(PrivateBookkeepingTest, RequestsFollowTheSizeOfAnswersAndSpareASilentPeer
   givers.Answered({}, 1, 0);
   givers.Update({});
   givers.Lives({});
-  givers.Judged({}, false);
+  givers.NoteVerdict({}, false);
   EXPECT_EQ(request(), 16U) << "a peer that has left is forgotten";
 }
 
 TEST_F(PrivateBookkeepingTest, RemovedValuesStayForOlderReadersWithinABound) {
-  RemovedSets removed;
+  privatestore::RemovedSets removed;
   const auto find = [&](std::uint64_t height, const char* collection = "c") {
-    const auto found = RemovedValues(&removed, {"cc", collection}, height).Find("key", Hash("old"));
+    const auto found = privatestore::RemovedValues(&removed, {"cc", collection}, height).Find("key", Hash("old"));
     return found ? found->value_or("") : found.error().message;
   };
   removed.SetOldestReader(1);
@@ -112,17 +112,17 @@ TEST_F(PrivateBookkeepingTest, RemovedValuesStayForOlderReadersWithinABound) {
   removed.SetOldestReader(5);
   removed.Keep(At(1), testing::PrivateSet("old"), 5);
   EXPECT_EQ(find(4), "");
-  removed.Keep({1, 0, "cc", "large"}, std::string(RemovedSets::kMaxBytes, '\0'), 7);
+  removed.Keep({1, 0, "cc", "large"}, std::string(privatestore::RemovedSets::kMaxBytes, '\0'), 7);
   EXPECT_THAT(find(5), HasSubstr("later blocks have removed private data"));
   EXPECT_EQ(find(6) + find(5, "large"), "");
 }
 
 TEST_F(PrivateBookkeepingTest, TheHealthReportsEachChangeOnce) {
-  auto health = std::make_unique<StoreHealth>(host_.environment(), "a");
-  StoreOutcome outcome;
+  auto health = std::make_unique<privatestore::StoreHealth>(host_.environment(), "a");
+  privatestore::StoreOutcome outcome;
   const auto update = [&](std::uint64_t missing, bool is_lost) {
     outcome.uses[{"cc", "c"}].missing = missing;
-    outcome.loss = is_lost ? std::optional(StoreLoss{.end = 5}) : std::nullopt;
+    outcome.loss = is_lost ? std::optional(privatestore::StoreLoss{.end = 5}) : std::nullopt;
     health->Update(outcome);
     EXPECT_EQ(Gauge("grapevine_private_data_trouble"), health->trouble().empty() ? 0 : 1);
     return TakeLog();
@@ -149,7 +149,7 @@ TEST_F(PrivateBookkeepingTest, AWalkVisitsEachKeyOnceAcrossPages) {
   for (int i = 1000; i <= 2000; ++i) batch.Put("k" + std::to_string(i), "");
   ASSERT_TRUE(index_->Write(batch, false));
   int next = 1000;
-  EXPECT_TRUE(WalkKeys(*index_, "k", [&](base::ByteView rest) -> base::Result<void> {
+  EXPECT_TRUE(privatestore::WalkKeys(*index_, "k", [&](base::ByteView rest) -> base::Result<void> {
     if (rest == std::to_string(next++)) return {};
     return base::Fail(base::ErrorCode::kInvalid, "out of order");
   }));
@@ -157,28 +157,28 @@ TEST_F(PrivateBookkeepingTest, AWalkVisitsEachKeyOnceAcrossPages) {
 }
 
 TEST_F(PrivateBookkeepingTest, NoTruncatedKeyDecodes) {
-  const std::string named = CollectionKey({"cc", "c"}) + Hash("key") + VersionKey(300, 2);
-  EXPECT_TRUE(PlaceOfNamedKey(named) == At(300, 2));
-  for (std::size_t size = 0; size < named.size(); ++size) EXPECT_FALSE(PlaceOfNamedKey(named.substr(0, size)));
-  const std::string newest = NewestFirstKey(At(300, 2));
-  for (std::size_t size = 0; size < newest.size(); ++size) EXPECT_FALSE(TakeNewestFirst(newest.substr(0, size)));
+  const std::string named = privatestore::CollectionKey({"cc", "c"}) + Hash("key") + privatestore::VersionKey(300, 2);
+  EXPECT_TRUE(privatestore::PlaceOfNamedKey(named) == At(300, 2));
+  for (std::size_t size = 0; size < named.size(); ++size) EXPECT_FALSE(privatestore::PlaceOfNamedKey(named.substr(0, size)));
+  const std::string newest = privatestore::NewestFirstKey(At(300, 2));
+  for (std::size_t size = 0; size < newest.size(); ++size) EXPECT_FALSE(privatestore::TakeNewestFirst(newest.substr(0, size)));
 }
 
 TEST_F(PrivateBookkeepingTest, OnlyAWholeCatalogIsRead) {
   const auto read = [&](const std::string& encoded) {
-    EXPECT_TRUE(index_->Write({{{std::string(1, kCatalogKind), encoded}}}, false));
-    return ReadValueCatalog(*index_, "").value();
+    EXPECT_TRUE(index_->Write({{{std::string(1, privatestore::kCatalogKind), encoded}}}, false));
+    return privatestore::ReadValueCatalog(*index_, "").value();
   };
-  const ValueCatalog::Index index{{{"cc", "c"}, {"x", "y"}}, ValueCatalog::Phase::kRemoving, "version", "next"};
-  const std::string whole = EncodeValueCatalog({{{}, index}, 7});
-  const ValueCatalog catalog = read(whole).value();
+  const privatestore::ValueCatalog::Index index{{{"cc", "c"}, {"x", "y"}}, privatestore::ValueCatalog::Phase::kRemoving, "version", "next"};
+  const std::string whole = privatestore::EncodeValueCatalog({{{}, index}, 7});
+  const privatestore::ValueCatalog catalog = read(whole).value();
   EXPECT_EQ(catalog.min_height, 7U);
-  const ValueCatalog::Index& found = catalog.indexes.at(1);
+  const privatestore::ValueCatalog::Index& found = catalog.indexes.at(1);
   EXPECT_TRUE(found.name == index.name && found.phase == index.phase);
   EXPECT_EQ(found.sort_version + " " + found.next, "version next");
   for (const char* damage : {"\xff", "\x12\x01\xff", "\x12\x02\x20\x03"}) EXPECT_FALSE(read(whole + damage));
-  EXPECT_FALSE(read(EncodeValueCatalog({{}, 7})));
-  EXPECT_FALSE(read(EncodeValueCatalog({{index}, 7})));
+  EXPECT_FALSE(read(privatestore::EncodeValueCatalog({{}, 7})));
+  EXPECT_FALSE(read(privatestore::EncodeValueCatalog({{index}, 7})));
 }
 
 TEST_F(PrivateBookkeepingTest, EveryKindOfPrincipalNamesItsOrganisation) {
@@ -195,13 +195,13 @@ TEST_F(PrivateBookkeepingTest, EveryKindOfPrincipalNamesItsOrganisation) {
       principal.set_principal(content);
     }
   }
-  const auto read = [&] { return ReadCollection(package.SerializeAsString(), "c"); };
+  const auto read = [&] { return privatestore::ReadCollection(package.SerializeAsString(), "c"); };
   EXPECT_EQ(read().value().organizations, (std::vector<std::string>{"A", "B", "C", "D"}));
   policy.clear_identities();
   EXPECT_FALSE(read());
   config.clear_member_orgs_policy();
   EXPECT_THAT(read().error().message, HasSubstr("no member policy"));
-  EXPECT_THAT(ReadCollection("\xff", "c").error().message, HasSubstr("does not decode"));
+  EXPECT_THAT(privatestore::ReadCollection("\xff", "c").error().message, HasSubstr("does not decode"));
 }
 
 TEST_F(PrivateBookkeepingTest, TheRestOfASetHasOnlyCommittedWrites) {
@@ -209,16 +209,16 @@ TEST_F(PrivateBookkeepingTest, TheRestOfASetHasOnlyCommittedWrites) {
   const state::KeyWrite write{.key = hashes[0], .value = hashes[2]};
   state::KeyWrite deletion{.key = hashes[1], .value = {}};
   deletion.is_delete = true;
-  const CommittedSet committed{"cc", "c", "hash", {&write, &deletion}, hashes[0] + hashes[1]};
+  const privatestore::CommittedSet committed{"cc", "c", "hash", {&write, &deletion}, hashes[0] + hashes[1]};
   const auto is_rest = [&](const std::vector<testing::PrivateWrite>& writes, const char* end = "") {
     const std::string set = testing::WriteSet(writes) + end;
-    return !set.empty() && CompareSet(set, committed).proved == set;
+    return !set.empty() && privatestore::CompareSet(set, committed).proved == set;
   };
   EXPECT_TRUE(is_rest({{"a", "1"}}) && is_rest({{"b", ""}}));
   EXPECT_FALSE(is_rest({{"b", "not proved", true}}));
   EXPECT_FALSE(is_rest({}) || is_rest({{"a", "2"}}) || is_rest({{"a", "1", true}}) || is_rest({{"b", "1"}}));
   EXPECT_FALSE(is_rest({{"a", "1"}, {"c", "1"}}) || is_rest({{"a", "1"}}, "\xff"));
-  EXPECT_FALSE(IsCommittedSet(testing::WriteSet({{"a", "1"}, {"b", ""}}), committed, [](base::ByteView) {
+  EXPECT_FALSE(privatestore::IsCommittedSet(testing::WriteSet({{"a", "1"}, {"b", ""}}), committed, [](base::ByteView) {
     return false;
   })) << "a whole set must have the committed hash";
 }
@@ -226,17 +226,17 @@ TEST_F(PrivateBookkeepingTest, TheRestOfASetHasOnlyCommittedWrites) {
 TEST_F(PrivateBookkeepingTest, MetadataNamesAKeyWithoutWritingIt) {
   const std::string unknown_field = "\x08\x01";
   const std::string set = unknown_field + testing::WriteSet({{"x", "1"}}) + "\x22\x03\n\1x\x22\x03\n\1y";
-  EXPECT_TRUE(CheckPrivateSet(set));
-  EXPECT_FALSE(CheckPrivateSet("\x1a\x01\xff" + set));
-  EXPECT_EQ(NamedKeyHashes(set), Hash("x") + Hash("x") + Hash("y"));
-  EXPECT_EQ(KeysWithMetadata(set), (std::vector<std::string>{"x", "y"}));
-  EXPECT_EQ(WrittenValuesOf(set).size(), 1U);
-  EXPECT_EQ(WithoutKeys(set, [](base::ByteView) { return true; }), unknown_field);
+  EXPECT_TRUE(privatestore::CheckPrivateSet(set));
+  EXPECT_FALSE(privatestore::CheckPrivateSet("\x1a\x01\xff" + set));
+  EXPECT_EQ(privatestore::NamedKeyHashes(set), Hash("x") + Hash("x") + Hash("y"));
+  EXPECT_EQ(privatestore::KeysWithMetadata(set), (std::vector<std::string>{"x", "y"}));
+  EXPECT_EQ(privatestore::WrittenValuesOf(set).size(), 1U);
+  EXPECT_EQ(privatestore::WithoutKeys(set, [](base::ByteView) { return true; }), unknown_field);
 }
 
 TEST_F(PrivateBookkeepingTest, AnOutageKeepsTheSetsThatExpireAfterItsBeginning) {
-  RemovedSets removed;
-  const auto keep = [&](const SetPlace& place, const char* key, std::uint64_t height, bool has_expired = true) {
+  privatestore::RemovedSets removed;
+  const auto keep = [&](const privatestore::SetPlace& place, const char* key, std::uint64_t height, bool has_expired = true) {
     removed.Keep(place, testing::WriteSet({{key, "1"}, {"deleted", "", true}}), height, has_expired);
   };
   removed.SetOldestReader(9, 4);
@@ -254,8 +254,8 @@ TEST_F(PrivateBookkeepingTest, AnOutageKeepsTheSetsThatExpireAfterItsBeginning) 
 }
 
 TEST_F(PrivateBookkeepingTest, AReaderSeesNewRemovalsAfterOldOnesWereDropped) {
-  RemovedSets removed;
-  RemovedValues values(&removed, {"cc", "c"}, 5);
+  privatestore::RemovedSets removed;
+  privatestore::RemovedValues values(&removed, {"cc", "c"}, 5);
   for (const std::uint64_t height : {5U, 6U}) removed.Keep(At(1), testing::PrivateSet("first"), height);
   ASSERT_TRUE(values.Update());
   removed.SetOldestReader(5);
@@ -265,7 +265,7 @@ TEST_F(PrivateBookkeepingTest, AReaderSeesNewRemovalsAfterOldOnesWereDropped) {
 }
 
 TEST_F(PrivateBookkeepingTest, AHeightCountsUntilItsLastReaderEnds) {
-  ReaderHeights heights;
+  privatestore::ReaderHeights heights;
   auto first = heights.Pin(3);
   auto later = heights.Pin(5);
   heights.Pin(3);
@@ -314,21 +314,21 @@ TEST_F(PrivateBookkeepingTest, ASetWaitsWhileNoRequestThatSuitsItHasRoom) {
   EXPECT_EQ(asked.All().size(), 2U);
   for (const std::size_t together : {15U, 16U}) {
     asked.Find(first.peer)->again = together;
-    EXPECT_EQ(choose().busy, together < PrivateDataLimits().first_request_sets);
+    EXPECT_EQ(choose().busy, together < privatestore::PrivateDataLimits().first_request_sets);
   }
   givers.Sent(first.peer);
   EXPECT_FALSE(givers.HasRoom());
 }
 
 TEST_F(PrivateBookkeepingTest, ExpiredSetsAreBoundedAndGiveTheirRoomBack) {
-  RemovedSets removed;
-  removed.Keep(At(1), std::string(RemovedSets::kMaxBytes, '\0'), 5, true);
+  privatestore::RemovedSets removed;
+  removed.Keep(At(1), std::string(privatestore::RemovedSets::kMaxBytes, '\0'), 5, true);
   removed.Keep(At(2), testing::PrivateSet("2"), 5, true);
   EXPECT_TRUE(removed.ExpiredIn(2).empty());
   removed.SetOldestReader(5);
   for (const char* value : {"3", "4"}) removed.Keep(At(3), testing::PrivateSet(value), 6, true);
   EXPECT_EQ(removed.ExpiredIn(3).size(), 1U);
-  EXPECT_EQ(RemovedValues(&removed, {"cc", "c"}, 5).Find("key", Hash("3")).value(), "3");
+  EXPECT_EQ(privatestore::RemovedValues(&removed, {"cc", "c"}, 5).Find("key", Hash("3")).value(), "3");
 }
 
 }  // namespace

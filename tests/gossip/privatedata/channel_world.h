@@ -39,14 +39,14 @@ class PrivateChannelWorld : public ::testing::Test, public RequesterWorld {
 
   ~PrivateChannelWorld() override { node_->host().SetLog(nullptr); }
 
-  void Open(const PrivateDataLimits& limits = {}, const PrivateDataConfig& config = {}) {
+  void Open(const privatestore::PrivateDataLimits& limits = {}, const privatestore::PrivateDataConfig& config = {}) {
     const auto is_undefined = [this](const std::string& chaincode, const std::string&, std::uint64_t, auto done) {
       return node_->host().executor().After(
           {}, [chaincode, done = std::move(done)]() mutable { done(chaincode == "none"); });
     };
     data_.emplace(node_->host().environment(),
                   PrivateDataParts{node_->gossip(), *crypto_, *ledger_, index_, is_undefined,
-                                   [this] { return std::make_unique<FaultyChain>(chain_, index_); }},
+                                   [this] { return std::make_unique<privatestore::FaultyChain>(chain_, index_); }},
                   kChannel, config, limits);
     Pass();
   }
@@ -104,10 +104,10 @@ class PrivateChannelWorld : public ::testing::Test, public RequesterWorld {
   std::optional<simulation::SimulatedCrypto> simulated_;
   std::optional<testing::ScriptedCrypto> crypto_;
   simulation::SimulatedDisk disk_;
-  FaultyIndex block_index_;
-  FaultyIndex index_;
+  privatestore::FaultyIndex block_index_;
+  privatestore::FaultyIndex index_;
   std::unique_ptr<ledger::Ledger> ledger_;
-  PlayedChain chain_{::common::Block().SerializeAsString()};
+  privatestore::PlayedChain chain_{::common::Block().SerializeAsString()};
   std::optional<PrivateData> data_;
   std::optional<std::string> acks_[2] = {"", ""};  // Each peer answers a push with this error, or stays silent.
   std::string pushed_to_;

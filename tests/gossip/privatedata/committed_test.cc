@@ -16,7 +16,7 @@ class CommittedTest : public PrivateDataWorld {
  protected:
   // Both organisations have the collection.
   void SetUp() override {
-    judges_ = true;
+    validates_ = true;
     Build();
     meaning_->Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
   }
@@ -56,12 +56,12 @@ TEST_F(CommittedTest, IndexesAreBuiltWithoutFurtherBlocks) {
   Commit({TransactionWith("tx", value)});
   ASSERT_TRUE(Gathered(2));
   PrivateData& data = *node_->Find(kChannel)->private_data();
-  const CollectionName collection{testing::kChaincode, testing::kCollection};
+  const privatestore::CollectionName collection{testing::kChaincode, testing::kCollection};
   data.KeepIndexes({{collection, {"owner"}}, {collection, {"size"}}});
-  const CommittedReader reader = data.reader();
+  const privatestore::CommittedReader reader = data.reader();
   const auto state = meaning_->View(2);
   const auto has_entry = [&] {
-    ValueCursor cursor(reader, *state, collection, {.columns = {"size"}, .first = "", .end = "\xff"});
+    privatestore::ValueCursor cursor(reader, *state, collection, {.columns = {"size"}, .first = "", .end = "\xff"});
     return cursor.Open().value() && !cursor.is_over();
   };
   EXPECT_FALSE(has_entry());
@@ -129,20 +129,20 @@ TEST_P(TakenOverSetsTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   Commit({TransactionWith("tx", "42")});
   ASSERT_TRUE(Gathered(2));
-  judged_ = 2;
+  validated_ = 2;
   Commit({TransactionWith("lost", "43")});
   Commit({TransactionWith("new", "44")});
   const ledger::BlockReader blocks = node_->Find(kChannel)->ledger().reader();
   const base::Bytes last = blocks.Read(GetParam() ? 2 : 1).value();
-  const std::string trusted = follower::DescribeTrustedBlocks(ledger::ParseBlock(last).value());
-  ASSERT_TRUE(blocks.WriteNote(follower::kTrustedBlocksNote, trusted));
-  ASSERT_TRUE(GetParam() || blocks.WriteNote(follower::kContinuedBlocksNote, "3"));
+  const std::string trusted = committer::DescribeTrustedBlocks(ledger::ParseBlock(last).value());
+  ASSERT_TRUE(blocks.WriteNote(committer::kTrustedBlocksNote, trusted));
+  ASSERT_TRUE(GetParam() || blocks.WriteNote(committer::kContinuedBlocksNote, "3"));
   base::IndexBatch accepted_by_07;
-  const std::string name = CollectionKey({testing::kChaincode, testing::kCollection});
-  accepted_by_07.Put(std::string(kChannel) + '\0' + kGapKind + 'a' + name, VersionKey(3, 0));
+  const std::string name = privatestore::CollectionKey({testing::kChaincode, testing::kCollection});
+  accepted_by_07.Put(std::string(kChannel) + '\0' + privatestore::kGapKind + 'a' + name, privatestore::VersionKey(3, 0));
   ASSERT_TRUE(node_->private_data().Write(accepted_by_07, true));
   node_->Crash(simulation::CrashKind::kProcess);
-  judged_ = UINT64_MAX;
+  validated_ = UINT64_MAX;
   ASSERT_TRUE(node_->Restart());
   ASSERT_TRUE(RunUntil([&] { return node_->Find(kChannel) != nullptr; }) && Gathered(4));
   const PrivateData& data = *node_->Find(kChannel)->private_data();
@@ -163,7 +163,7 @@ TEST_F(CommittedTest, AReconcilerGetsEmptyElementsOnlyWhileValidationIsBehind) {
   EXPECT_EQ(CountElements(*member_, both), 1U);
   EXPECT_EQ(CountElements(*stranger_, both), 0U);
   EXPECT_EQ(CountElements(*member_, {DigestOf("lost", 1, 1)}), 1U) << "a commit would wait for it";
-  judged_ = 2;
+  validated_ = 2;
   EXPECT_EQ(CountElements(*stranger_, both), 2U) << "the last block may admit it";
 }
 
@@ -173,14 +173,14 @@ TEST_F(CommittedTest, AnExpiredSetIsNotServedThoughItsValueIsRenewed) {
                    {crypto::Sha256("key").ToString(), crypto::Sha256("42").ToString(), 2, 0});
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   Commit({TransactionWith("tx", "42")});
-  const CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
+  const privatestore::CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
   for (const std::size_t served : {1U, 0U}) {
     Commit({"writes no value"});
     ASSERT_TRUE(Gathered(chain_.size()));
     EXPECT_EQ(reader.Read({1, 0, testing::kChaincode, testing::kCollection}).value(), PrivateSet("42"));
     EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)).size(), served);
     EXPECT_EQ(TransferTo(*member_, 1).size(), served);
-    const auto visible = ReadVisibleSets(reader, *meaning_->View(chain_.size()), 1, [](const auto&) { return true; });
+    const auto visible = privatestore::ReadVisibleSets(reader, *meaning_->View(chain_.size()), 1, [](const auto&) { return true; });
     EXPECT_EQ(visible.value().size(), served);
   }
 }
@@ -200,10 +200,10 @@ TEST_F(CommittedTest, ApplicationsSeeWhatCollectionsLetThemRead) {
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   Commit({"something else", TransactionWith("tx", "42")});
   ASSERT_TRUE(Gathered(2));
-  const CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
+  const privatestore::CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
   const auto read = [&](std::uint64_t block, bool is_member) {
     const auto chain = meaning_->View(2);
-    const auto sets = ReadVisibleSets(reader, *chain, block, [&](const std::string&) { return is_member; });
+    const auto sets = privatestore::ReadVisibleSets(reader, *chain, block, [&](const std::string&) { return is_member; });
     std::set<std::uint64_t> transactions;
     for (const auto& [index, set] : *sets) transactions.insert(index);
     return transactions;
@@ -232,7 +232,7 @@ TEST_F(CommittedTest, WhatIsMissingComesFromAMemberWithinMilliseconds) {
   });
   const base::SteadyTime since = world_.scheduler().Now();
   Commit({TransactionWith("tx", "42")});
-  const CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
+  const privatestore::CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
   ASSERT_TRUE(RunUntil(
       [&] { return reader.Read({1, 0, testing::kChaincode, testing::kCollection}).value() == PrivateSet("42"); }));
   EXPECT_LT(world_.scheduler().Now() - since, 100ms);
@@ -249,20 +249,20 @@ TEST_F(CommittedTest, AStateThatIsBehindAdmitsNoFormerMember) {
     Commit({transaction});
   }
   ASSERT_TRUE(Gathered(5));
-  judged_ = 3;  // The state is being rebuilt.
+  validated_ = 3;  // The state is being rebuilt.
   for (const std::uint64_t block : {1U, 4U}) {
     EXPECT_EQ(AskFor(*stranger_, DigestOf("", block, 0)), Sets()) << block;
     EXPECT_TRUE(TransferTo(*stranger_, block).empty()) << block;
   }
   EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)), Sets{PrivateSet("1")}) << "its right at the commit is known";
   EXPECT_EQ(AskFor(*member_, DigestOf("", 4, 0)), Sets());
-  judged_ = 5;
+  validated_ = 5;
   EXPECT_EQ(AskFor(*member_, DigestOf("", 4, 0)), Sets{PrivateSet("4")});
 }
 
 TEST(ImplicitCollection, IsShownInEventsToItsOrganisationOnly) {
-  const CollectionTerms terms =
-      FindCollection(follower::testing::EmptyState(), {"cc", "_implicit_org_Org1MSP"}, 1).value().value();
+  const privatestore::CollectionTerms terms =
+      privatestore::FindCollection(committer::testing::EmptyState(), {"cc", "_implicit_org_Org1MSP"}, 1).value().value();
   EXPECT_TRUE(terms.member_only_read);
   EXPECT_TRUE(terms.IsMember(kOrg1));
   EXPECT_FALSE(terms.IsMember(kOrg2));

@@ -128,7 +128,7 @@ auto AcceptingEveryLoss(const privatedata::PrivateData& data, const auto& read) 
   return result;
 }
 
-inline base::Result<void> ListRows(const privatedata::HeldState& state, const char* collection,
+inline base::Result<void> ListRows(const privatestore::HeldState& state, const char* collection,
                                    std::map<char, std::string>& rows) {
   return state.ScanPrivate(testing::kChaincode, collection, "a", "", [&](base::ByteView key, base::ByteView value) {
     rows[key[0]] += value;
@@ -137,9 +137,9 @@ inline base::Result<void> ListRows(const privatedata::HeldState& state, const ch
 }
 
 // Leaves out the collections whose ranges fail for another cause, such as a recovery.
-inline StrictRanges ObserveStrictRanges(const privatedata::PrivateData& data, const follower::JudgedBlocks& blocks) {
+inline StrictRanges ObserveStrictRanges(const privatedata::PrivateData& data, const committer::ValidatedBlocks& blocks) {
   if (data.gathered_to() < blocks.height()) return {};  // The endorser lets no query begin yet.
-  const privatedata::HeldState state(blocks, data.reader());
+  const privatestore::HeldState state(blocks, data.reader());
   StrictRanges ranges;
   for (const char* collection : {"brief", "plain"}) {
     std::map<char, std::string> held;
@@ -153,13 +153,13 @@ inline StrictRanges ObserveStrictRanges(const privatedata::PrivateData& data, co
 }
 
 // Reads as chaincodes, event listeners and operators do.
-inline void ObserveReads(const privatedata::PrivateData& data, const follower::JudgedBlocks& blocks,
+inline void ObserveReads(const privatedata::PrivateData& data, const committer::ValidatedBlocks& blocks,
                          Observation& seen) {
   const auto succeeds = [&](const auto& result) {
     if (!result) seen.error = result.error().message;
     return result.has_value();
   };
-  privatedata::HeldState state(blocks, data.reader());
+  privatestore::HeldState state(blocks, data.reader());
   for (const char key : kKeys) {
     const std::string name{key};
     const auto read = state.ReadPrivate(testing::kChaincode, CollectionOf(key), name);

@@ -183,7 +183,7 @@ class SimulatedPeers final : public Driver {
   void Start(std::size_t number) override {
     Peer& peer = peers_[number];
     const auto chain = [&peer] {
-      return peer.validated == 0 ? nullptr : std::make_unique<privatedata::HeldState>(peer.blocks());
+      return peer.validated == 0 ? nullptr : std::make_unique<privatestore::HeldState>(peer.blocks());
     };
     peer.data = std::make_unique<privatedata::PrivateData>(
         peer.member.host().environment(),
@@ -193,8 +193,8 @@ class SimulatedPeers final : public Driver {
                                       .index = peer.indexes.back(),
                                       .chain = chain,
                                       .is_current = [&peer] { return !peer.is_cut_off; }},
-        kChannel, privatedata::PrivateDataConfig{.pull_retry_threshold = 2s, .erase_expired_within = 1min},
-        privatedata::PrivateDataLimits{.max_gathered_blocks = 3, .max_snapshot_keys = 3});
+        kChannel, privatestore::PrivateDataConfig{.pull_retry_threshold = 2s, .erase_expired_within = 1min},
+        privatestore::PrivateDataLimits{.max_gathered_blocks = 3, .max_snapshot_keys = 3});
     Validate(peer);
   }
   bool Join(std::size_t peer, const Extent& ledger) override {
@@ -248,7 +248,7 @@ class SimulatedPeers final : public Driver {
       indexes.emplace_back(disk, remains);
       member.host().SetLog(&log);
     }
-    follower::JudgedBlocks blocks() const { return {ledger->reader(), state, validated, extent.first}; }
+    committer::ValidatedBlocks blocks() const { return {ledger->reader(), state, validated, extent.first}; }
 
     testing::KeptLog log;
     simulation::GossipPeer member;
@@ -258,7 +258,7 @@ class SimulatedPeers final : public Driver {
     std::list<LingeringIndex> indexes;  // Jobs of a killed peer may still use the earlier ones.
     std::unique_ptr<base::KeyValueIndex> block_index;
     std::unique_ptr<ledger::Ledger> ledger;
-    std::shared_ptr<follower::OpenState> state;
+    std::shared_ptr<committer::OpenState> state;
     std::unique_ptr<privatedata::PrivateData> data;
     Extent extent;
     std::uint64_t validated = 0;
@@ -314,11 +314,11 @@ class SimulatedPeers final : public Driver {
     Store(peer, extent.height);
   }
   void MakeState(Peer& peer) {
-    peer.state = std::make_shared<follower::OpenState>(files_.OpenIndex(NewPath()).value());
+    peer.state = std::make_shared<committer::OpenState>(files_.OpenIndex(NewPath()).value());
     ASSERT_TRUE(peer.state->store.Open());
     peer.validated = peer.extent.first;
     if (peer.extent.first == 0) return;
-    const follower::SnapshotSource source{&files_, SnapshotFolder(peer.extent.network, peer.extent.first)};
+    const committer::SnapshotSource source{&files_, SnapshotFolder(peer.extent.network, peer.extent.first)};
     peer.state->beginning = snapshots_.at(source.folder);
     peer.state->beginning_files = source;
     const auto imported = ImportSnapshot(source, snapshots_.at(source.folder), peer.state->store, {});
@@ -353,7 +353,7 @@ class SimulatedPeers final : public Driver {
   }
   void Revisit(std::size_t peer) {
     RunCommand(peer, [&] {
-      privatedata::CommittedStore store(peers_[peer].indexes.back(), kChannel);
+      privatestore::CommittedStore store(peers_[peer].indexes.back(), kChannel);
       return RevisitBlocks(store, peers_[peer].extent.first);
     });
   }
@@ -363,7 +363,7 @@ class SimulatedPeers final : public Driver {
   simulation::Authority authority_{1};
   base::Bytes orderer_ = authority_.Issue(simulation::kOrdererMspId, "orderer");
   std::array<Chain, kNetworks> chains_;
-  std::map<std::string, follower::SnapshotInfo> snapshots_;
+  std::map<std::string, committer::SnapshotInfo> snapshots_;
   simulation::GossipPeer asker_{world_, authority_, QuietOptions("asker", "Org1MSP")};
   std::deque<Peer> peers_;
   std::size_t paths_ = 0;

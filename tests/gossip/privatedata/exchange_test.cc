@@ -30,7 +30,7 @@ class PrivateFetchingTest : public PrivateChannelWorld {
         .value_or(base::Handle());
   }
 
-  const CollectionName name_{testing::kChaincode, testing::kCollection};
+  const privatestore::CollectionName name_{testing::kChaincode, testing::kCollection};
   std::string read_;
 };
 
@@ -86,7 +86,7 @@ TEST_F(PrivateFetchingTest, ALatePushEndsTheWaitAndTheAsking) {
 }
 
 TEST_F(PrivateFetchingTest, WithoutReconciliationARestartedPeerAsksUntilTheThreshold) {
-  const PrivateDataConfig config{.pull_retry_threshold = 4s, .reconciliation_enabled = false};
+  const privatestore::PrivateDataConfig config{.pull_retry_threshold = 4s, .reconciliation_enabled = false};
   Open({}, config);
   Commit("tx");
   Open({}, config);
@@ -128,7 +128,7 @@ TEST_F(PrivateFetchingTest, AReadOfABlockThatTheStoreNeverGetsFailsAtTheThreshol
 
 TEST_F(PrivateFetchingTest, ARoundSurvivesAFaultAndReachesTheOldestSetBehindAFullPage) {
   chain_.AddUnsigned({});
-  CommittedStore store(index_, kChannel);
+  privatestore::CommittedStore store(index_, kChannel);
   ASSERT_TRUE(store.Load());
   for (std::uint64_t i = 0; i <= 1000; ++i) {
     ASSERT_TRUE(store.Miss({1, i, name_.first, i < 1000 ? "without members" : name_.second}, {}));
@@ -153,7 +153,7 @@ TEST_F(PrivateFetchingTest, SearchesForStateResponsesOverlapAndCanBeCancelled) {
 
 TEST_F(PrivateFetchingTest, ALossEndsOnlyAfterALongRoundThatBroughtNothing) {
   for (const char* id : {"found", "gone"}) chain_.AddUnsigned({TransactionWith(id, std::string("of ") + id)});
-  ASSERT_TRUE(ledger_->reader().WriteNote(kStoreHeightNote, "3\n"));
+  ASSERT_TRUE(ledger_->reader().WriteNote(privatestore::kStoreHeightNote, "3\n"));
   Open({}, {.pull_retry_threshold = 1s});
   Pass(10s);
   giver(0).play = [](const PlayedGiver::Request& request) {
@@ -198,7 +198,7 @@ TEST_F(PrivateFetchingTest, AfterTheThresholdThePausesGrowUntilAllIsFound) {
 
 TEST_F(PrivateFetchingTest, APeerWithoutValidationWaitsForNothing) {
   data_.emplace(node_->host().environment(), PrivateDataParts{node_->gossip(), *crypto_, *ledger_, index_}, kChannel,
-                PrivateDataConfig());
+                privatestore::PrivateDataConfig());
   EXPECT_FALSE(data_->IsAwaited(0, 9) || data_->IsPending(1) || data_->AwaitSets(name_, {}, {1, 0}, nullptr));
   EXPECT_TRUE(data_->WaitEnd(9, Now()) == Now() + data_->block_wait());
   EXPECT_EQ(Push(PushOf("tx", "1")), "ok");
@@ -237,7 +237,7 @@ TEST_F(PrivatePushingTest, EndorsementsOverlapAndKeepTheirHeights) {
       data_->Distribute("a", 7, {Endorsed(1)}, [&](const base::Result<void>& done) { is_endorsed = done.has_value(); });
   EXPECT_EQ(Distribute({Endorsed(1)}), "ok");
   EXPECT_TRUE(is_endorsed);
-  EXPECT_EQ(ReadPushedSet(index_, kChannel, ListPushedSets(index_, kChannel).value().at(0)).value().value().height, 7U);
+  EXPECT_EQ(privatestore::ReadPushedSet(index_, kChannel, privatestore::ListPushedSets(index_, kChannel).value().at(0)).value().value().height, 7U);
 }
 
 TEST_F(PrivatePushingTest, APeerIsChosenLastUntilAnythingComesFromIt) {
@@ -280,7 +280,7 @@ TEST_F(PrivatePushingTest, APushCountsFromAHeightThatAMemberHasAndMayFillEachBou
   giver(1).peer.gossip().UpdateLedgerHeight(kChannel, 400);
   Pass(6s);
   EXPECT_EQ(Push(push), "ok");
-  EXPECT_EQ(ReadPushedSet(index_, kChannel, ListPushedSets(index_, kChannel).value().at(0)).value().value().height,
+  EXPECT_EQ(privatestore::ReadPushedSet(index_, kChannel, privatestore::ListPushedSets(index_, kChannel).value().at(0)).value().value().height,
             400U);
 }
 
@@ -313,20 +313,20 @@ class RequestSharesTest : public ::testing::Test, public RequesterWorld {
  protected:
   RequestSharesTest() : RequesterWorld(1) {
     Build(1);
-    const auto received = [this](const std::vector<ReceivedSet>& sets, auto done) {
+    const auto received = [this](const std::vector<privatestore::ReceivedSet>& sets, auto done) {
       received_ += sets.size();
       if (accepts_) return done(std::vector(sets.size(), true));
       verdicts_.push_back(std::move(done));
     };
     requester_.reset();
     requester_ = std::make_unique<SetRequester>(
-        node_->host().environment(), node_->gossip(), kChannel, PrivateDataLimits(),
-        SetRequester::Observers{received, [](const MissingSet&, const std::vector<wire::PkiId>&) {},
-                                [](const SetPlace& place) { return place.block == 2; }});
+        node_->host().environment(), node_->gossip(), kChannel, privatestore::PrivateDataLimits(),
+        SetRequester::Observers{received, [](const privatestore::MissingSet&, const std::vector<wire::PkiId>&) {},
+                                [](const privatestore::SetPlace& place) { return place.block == 2; }});
   }
 
-  std::vector<MissingSet> Sets(std::size_t backlog, std::size_t awaited) {
-    std::vector<MissingSet> sets = ManyMissing(backlog + awaited);
+  std::vector<privatestore::MissingSet> Sets(std::size_t backlog, std::size_t awaited) {
+    std::vector<privatestore::MissingSet> sets = ManyMissing(backlog + awaited);
     for (std::size_t i = backlog; i < sets.size(); ++i) sets[i].place.block = 2;
     return sets;
   }

@@ -44,7 +44,7 @@ class Keepers {
                         {.timeout = 3s,
                          .min_ack = 1,
                          .max_peers = 1,
-                         .is_eligible = [&](const gossip::Peer& peer) { return peer.organization == organization; },
+                         .is_eligible = [&](const spreading::Peer& peer) { return peer.organization == organization; },
                          .channel = PeerNetwork::kChannel},
                         [this, tx_id](base::Result<std::vector<comm::AckResult>> results) {
                           if (results) keeper_[tx_id] = results->front().peer;

@@ -59,12 +59,12 @@ class Members {
  public:
   explicit Members(std::uint64_t seed)
       : network_(seed, {.peers = {3, 2},
-                        .judge =
+                        .view_state =
                             [this](const ledger::Ledger& ledger) {
                               return ledger.height() == 0 ? nullptr : meaning_->View(ledger.height());
                             }}),
         random_(seed),
-        meaning_(std::make_unique<PlayedChain>(network_.chain().block(0))) {
+        meaning_(std::make_unique<privatestore::PlayedChain>(network_.chain().block(0))) {
     meaning_->Define(kChaincode, 0, Definition(false));
     network_.network().Observe([this](const simulation::Host&, const simulation::Host& to, const base::Bytes& message,
                                       bool) { LookForLeaks(to.name(), message); });
@@ -114,7 +114,7 @@ class Members {
                            .min_ack = 1,
                            .max_peers = 1,
                            .is_eligible =
-                               [this, keepers](const gossip::Peer& peer) {
+                               [this, keepers](const spreading::Peer& peer) {
                                  return peer.pki_id != hostile_->pki_id() && Contains(keepers, peer.organization);
                                },
                            .channel = PeerNetwork::kChannel},
@@ -132,7 +132,7 @@ class Members {
       std::vector<testing::PrivatePart> parts;
       for (const std::string& collection : collections) {
         parts.push_back({collection, {{.key = tx_id, .value = values_.at({tx_id, collection})}}});
-        expected_.emplace(SetPlace{network_.chain_height(), transactions.size(), kChaincode, collection}, tx_id);
+        expected_.emplace(privatestore::SetPlace{network_.chain_height(), transactions.size(), kChaincode, collection}, tx_id);
       }
       transactions.push_back(testing::PrivateTransaction(tx_id, parts));
       if (std::exchange(changes, false)) transactions.push_back(Change());
@@ -173,7 +173,7 @@ class Members {
   // Every entitled node has everything.
   bool IsComplete() {
     for (std::size_t i = 0; i < network_.size(); ++i) {
-      const CommittedReader reader(network_.peer(i).private_data(), PeerNetwork::kChannel);
+      const privatestore::CommittedReader reader(network_.peer(i).private_data(), PeerNetwork::kChannel);
       for (const auto& [place, tx_id] : expected_) {
         if (IsEntitled(i, place) && reader.Read(place).value() != SetIn(place.collection, tx_id)) return false;
       }
@@ -183,7 +183,7 @@ class Members {
   std::size_t CountStrays() {
     std::size_t count = 0;
     for (std::size_t i = 0; i < network_.size(); ++i) {
-      const CommittedReader reader(network_.peer(i).private_data(), PeerNetwork::kChannel);
+      const privatestore::CommittedReader reader(network_.peer(i).private_data(), PeerNetwork::kChannel);
       for (const auto& [place, tx_id] : expected_) {
         if (!IsEntitled(i, place) && reader.Read(place).value()) ++count;
       }
@@ -208,9 +208,9 @@ class Members {
   static bool Contains(const std::vector<std::string>& members, const std::string& organization) {
     return std::ranges::find(members, organization) != members.end();
   }
-  bool IsChangedFor(const SetPlace& place) const { return change_ && place.block > *change_; }
+  bool IsChangedFor(const privatestore::SetPlace& place) const { return change_ && place.block > *change_; }
   // Admitted when it was committed, or now.
-  bool IsEntitled(std::size_t index, const SetPlace& place) {
+  bool IsEntitled(std::size_t index, const privatestore::SetPlace& place) {
     const std::string organization = network_.peer(index).organization();
     return Contains(MembersOf(place.collection, IsChangedFor(place)), organization) ||
            Contains(MembersOf(place.collection, change_.has_value()), organization);
@@ -288,7 +288,7 @@ class Members {
 
   PeerNetwork network_;
   base::Random random_;
-  std::unique_ptr<PlayedChain> meaning_;
+  std::unique_ptr<privatestore::PlayedChain> meaning_;
   std::unique_ptr<simulation::GossipPeer> hostile_;
   comm::AcceptedMessages requests_;
   base::Handle ask_;
@@ -298,7 +298,7 @@ class Members {
   std::map<std::string, std::set<std::string>> waiting_;               // collections of each transaction
   std::map<std::string, std::set<std::string>> acknowledged_;
   std::map<std::string, std::set<std::string>> ready_;
-  std::map<SetPlace, std::string> expected_;  // committed sets, by their transactions
+  std::map<privatestore::SetPlace, std::string> expected_;  // committed sets, by their transactions
   std::size_t leaks_ = 0;
   std::size_t seen_ = 0;
   std::size_t lies_ = 0;

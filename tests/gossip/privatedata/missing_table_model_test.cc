@@ -69,12 +69,12 @@ class PlayedMissingSets {
   }
 
   void AddBlock() {
-    StoreOutcome outcome;
+    privatestore::StoreOutcome outcome;
     const std::uint64_t block = next_block_++;
     const bool is_new = !random_.Chance(1, 5);
     for (std::uint64_t i = 1 + random_.Below(3); i > 0; --i) {
-      const SetPlace place{block, i, random_.Chance(1, 10) ? "_lifecycle" : "cc", "c"};
-      const MissingSet set{
+      const privatestore::SetPlace place{block, i, random_.Chance(1, 10) ? "_lifecycle" : "cc", "c"};
+      const privatestore::MissingSet set{
           place, "id", "hash", {"Org1MSP"}, {}, !random_.Chance(1, 6), random_.Chance(1, 5) ? block + 3 : 0};
       all_[place] = set;
       disk_[place] = {is_new && set.is_valid, now_};
@@ -86,9 +86,9 @@ class PlayedMissingSets {
     table_->Update(outcome, now_);
   }
 
-  void Remove(const SetPlace& place, bool is_stored, bool is_answer) {
+  void Remove(const privatestore::SetPlace& place, bool is_stored, bool is_answer) {
     if (disk_.erase(place) == 0) return;
-    StoreOutcome outcome;
+    privatestore::StoreOutcome outcome;
     outcome.found = {place};
     if (is_answer) outcome.received = {true};
     if (is_stored) outcome.arrived = {place};
@@ -101,7 +101,7 @@ class PlayedMissingSets {
   // Returns whether the answer lacks the set.
   bool Answer() {
     if (asked_.empty()) return false;
-    const SetPlace place = Any(asked_);
+    const privatestore::SetPlace place = Any(asked_);
     asked_.erase(place);
     if (random_.Chance(1, 4)) {
       Remove(place, /*is_stored=*/true, /*is_answer=*/true);
@@ -113,8 +113,8 @@ class PlayedMissingSets {
   }
 
   void ReadPage() {
-    const std::optional<SetPlace> after = table_->NextUnread(now_);
-    std::vector<MissingSet> page;
+    const std::optional<privatestore::SetPlace> after = table_->NextUnread(now_);
+    std::vector<privatestore::MissingSet> page;
     for (const auto& [place, stored] : disk_) {
       if (after ? place.block > after->block : random_.Chance(1, 4)) page.push_back(all_.at(place));
     }
@@ -127,9 +127,9 @@ class PlayedMissingSets {
       table_.emplace(kThreshold, config_, limits_);
       asked_.clear();
     }
-    StoreOutcome outcome;
+    privatestore::StoreOutcome outcome;
     for (const auto& [place, stored] : disk_) {
-      MissingRecord& record = outcome.listed_missing.emplace_back(place, MissingRecord()).second;
+      privatestore::MissingRecord& record = outcome.listed_missing.emplace_back(place, privatestore::MissingRecord()).second;
       record.is_awaited = stored.is_awaited;
       record.facts.expires_with = all_.at(place).expires_with;
       began_[place.block] = now_;
@@ -151,13 +151,13 @@ class PlayedMissingSets {
     EXPECT_TRUE(actions.has_changed || actions.overdue.empty());
     EXPECT_TRUE(actions.deadline > now_);
     EXPECT_TRUE(!table_->has_waits() || actions.deadline <= now_ + kThreshold);
-    EXPECT_TRUE(actions.outage == kNoOutage || actions.deadline != MissingTable::kNever) << "the outage never ends";
+    EXPECT_TRUE(actions.outage == privatestore::kNoOutage || actions.deadline != MissingTable::kNever) << "the outage never ends";
     deadline_ = actions.deadline;
-    for (const MissingSet& set : actions.ask) {
+    for (const privatestore::MissingSet& set : actions.ask) {
       EXPECT_TRUE(set.hash == "hash" && !set.organizations.empty() && disk_.contains(set.place));
       asked_.insert(set.place);
     }
-    for (const SetPlace& ended : actions.overdue) {
+    for (const privatestore::SetPlace& ended : actions.overdue) {
       for (auto& [place, stored] : disk_) {
         if (place != ended && (!ended.chaincode.empty() || place.block != ended.block)) continue;
         EXPECT_TRUE(!stored.is_awaited || all_.at(place).expires_with != 0 || now_ >= stored.since + kThreshold)
@@ -207,16 +207,16 @@ class PlayedMissingSets {
   }
 
   base::Random random_;
-  PrivateDataConfig config_;
-  PrivateDataLimits limits_;
+  privatestore::PrivateDataConfig config_;
+  privatestore::PrivateDataLimits limits_;
   std::optional<MissingTable> table_;
   base::SteadyTime now_ = base::SteadyTime() + 1h;
   base::SteadyTime deadline_ = MissingTable::kNever;
   std::uint64_t next_block_ = 1;
-  std::map<SetPlace, MissingSet> all_;
-  std::map<SetPlace, Stored> disk_;
+  std::map<privatestore::SetPlace, privatestore::MissingSet> all_;
+  std::map<privatestore::SetPlace, Stored> disk_;
   std::map<std::uint64_t, base::SteadyTime> began_;  // No timeout of the block has begun or restarted later.
-  std::set<SetPlace> asked_;                         // The requester has these sets.
+  std::set<privatestore::SetPlace> asked_;                         // The requester has these sets.
 };
 
 TEST(MissingTableModelTest, TheWholeTableIsRightAfterEachStep) {
@@ -237,21 +237,21 @@ TEST(MissingTableModelTest, TwentyThousandLostSetsDoNotMakeLaterOnesTimeOut) {
   constexpr std::uint64_t kPerBlock = 100;
   MissingTable table(1min, {}, {});
   const base::SteadyTime began;
-  StoreOutcome missed;
+  privatestore::StoreOutcome missed;
   for (std::uint64_t i = 0; i < kLost + kLater; ++i) {
     missed.gathered.missing.push_back({{1 + i / kPerBlock, i % kPerBlock, "cc", "c"}, "id", "hash", {}, {}});
   }
   missed.gathered.new_missing = kLost + kLater;
   table.Update(missed, began);
-  std::set<SetPlace> asked;
+  std::set<privatestore::SetPlace> asked;
   const state::Version first_later{1 + kLost / kPerBlock, 0};
   for (base::SteadyTime now = began; table.FindAwaited(first_later, {UINT64_MAX, 0}) != nullptr; now += 100ms) {
     ASSERT_TRUE(now - began < 1min);
     table.Advance(now);
-    for (const MissingSet& set : table.Take().ask) asked.insert(set.place);
-    ASSERT_LE(asked.size(), PrivateDataLimits().max_wanted);
+    for (const privatestore::MissingSet& set : table.Take().ask) asked.insert(set.place);
+    ASSERT_LE(asked.size(), privatestore::PrivateDataLimits().max_wanted);
     for (int i = 0; i < 200 && !asked.empty(); ++i) {
-      const SetPlace place = asked.extract(asked.begin()).value();
+      const privatestore::SetPlace place = asked.extract(asked.begin()).value();
       const bool is_given = place.block >= first_later.block && now - began > 10500ms;
       is_given ? table.Received(place, now) : table.NotFound(place, 1, /*has_waited=*/false, now);
     }

@@ -16,7 +16,7 @@ class FetchWaitsTest : public ::testing::Test {
  protected:
   FetchWaitsTest() { Start(); }
 
-  void Start(const PrivateDataConfig& config = {.btl_pull_margin_blocks = 10}, const PrivateDataLimits& limits = {}) {
+  void Start(const privatestore::PrivateDataConfig& config = {.btl_pull_margin_blocks = 10}, const privatestore::PrivateDataLimits& limits = {}) {
     table_.emplace(20s, config, limits);
     overdue_ = 0;
     Act();
@@ -28,7 +28,7 @@ class FetchWaitsTest : public ::testing::Test {
     EXPECT_EQ(MissingTableCheck::Of(*table_), "");
     outage_ = actions.outage;
     overdue_ += actions.overdue.size();
-    for (const MissingSet& set : actions.ask) asked_ += std::to_string(set.place.block);
+    for (const privatestore::MissingSet& set : actions.ask) asked_ += std::to_string(set.place.block);
     timer_.Reset();
     if (actions.deadline == MissingTable::kNever) return actions.has_changed;
     timer_ = host_.executor().After(actions.deadline - Now(), [this] {
@@ -44,12 +44,12 @@ class FetchWaitsTest : public ::testing::Test {
     if (!reaches_) (lacks_endorser_ = !lacks_endorser_) ? reached.endorsers.clear() : reached.organizations.clear();
     table_->SetReached(reached);
   }
-  void Update(const StoreOutcome& outcome) {
+  void Update(const privatestore::StoreOutcome& outcome) {
     table_->Update(outcome, Now());
     Act();
   }
-  void Found(const SetPlace& place) {
-    StoreOutcome outcome;
+  void Found(const privatestore::SetPlace& place) {
+    privatestore::StoreOutcome outcome;
     outcome.received = {true};
     outcome.found = outcome.arrived = {place};
     table_->Update(outcome, Now());
@@ -57,7 +57,7 @@ class FetchWaitsTest : public ::testing::Test {
     Act();
   }
   // Lets the next retry or round ask for the set in vain.
-  bool EndRound(const MissingSet& set, std::size_t asked_peers = 0) {
+  bool EndRound(const privatestore::MissingSet& set, std::size_t asked_peers = 0) {
     if (table_->Find(set.place)->request == MissingTable::Request::kResting) WaitsAfter(1s);
     table_->Listed({set}, /*is_owed=*/false, Now());
     Act();
@@ -70,11 +70,11 @@ class FetchWaitsTest : public ::testing::Test {
     table_->EndFleeting(Now());
     return Act();
   }
-  bool IsWanted(const SetPlace& place) const {
+  bool IsWanted(const privatestore::SetPlace& place) const {
     return table_->Find(place) != nullptr && table_->Find(place)->wait <= MissingTable::Wait::kNobody;
   }
-  static SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
-  static MissingSet Set(const SetPlace& place, std::uint64_t block_to_live = 0, bool is_valid = true) {
+  static privatestore::SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
+  static privatestore::MissingSet Set(const privatestore::SetPlace& place, std::uint64_t block_to_live = 0, bool is_valid = true) {
     return {place,
             "id",
             "hash",
@@ -83,13 +83,13 @@ class FetchWaitsTest : public ::testing::Test {
             is_valid,
             block_to_live == 0 ? 0 : place.block + block_to_live + 1};
   }
-  void Miss(const std::vector<MissingSet>& sets, bool are_new = true) {
-    StoreOutcome outcome;
+  void Miss(const std::vector<privatestore::MissingSet>& sets, bool are_new = true) {
+    privatestore::StoreOutcome outcome;
     outcome.gathered = {.missing = sets, .new_missing = are_new ? sets.size() : 0};
     Update(outcome);
   }
-  void Remove(const OvertakenSet& set) {
-    StoreOutcome outcome;
+  void Remove(const privatestore::OvertakenSet& set) {
+    privatestore::StoreOutcome outcome;
     outcome.overtaken = {set};
     if (!set.has_rest) outcome.found = {set.place};
     Update(outcome);
@@ -117,7 +117,7 @@ class FetchWaitsTest : public ::testing::Test {
   simulation::World world_{1};
   simulation::Host& host_ = world_.AddHost("peer");
   std::optional<MissingTable> table_;
-  std::uint64_t outage_ = kNoOutage;
+  std::uint64_t outage_ = privatestore::kNoOutage;
   base::Handle timer_;
   std::string asked_;  // This has the block of each set that was asked for.
   std::size_t overdue_ = 0;
@@ -129,9 +129,9 @@ class FetchWaitsTest : public ::testing::Test {
 TEST_F(FetchWaitsTest, TheKindOfASetDecidesWhichWaitsARoundEnds) {
   const struct {
     const char* name;
-    MissingSet set;
+    privatestore::MissingSet set;
     const char* waits;  // The letters show the start, and the rounds that ask no member, one member and all members.
-    PrivateDataConfig config{.btl_pull_margin_blocks = 10};
+    privatestore::PrivateDataConfig config{.btl_pull_margin_blocks = 10};
   } cases[] = {
       {"lasting", Set(At(1)), "AAAA"},
       {"beyond the margin", Set(At(1), 11), "AAAA"},
@@ -155,7 +155,7 @@ TEST_F(FetchWaitsTest, TheKindOfASetDecidesWhichWaitsARoundEnds) {
     EXPECT_EQ(waits, one.waits);
     EXPECT_EQ(overdue_, waits.ends_with('-') ? 1U : 0U);
     if (waits == "LLL-") OutageAfter(MissingTable::kCatchUpTime);  // The two retries have made it a long wait.
-    EXPECT_EQ(OutageAfter(2s), waits.ends_with('-') ? kNoOutage : 1);
+    EXPECT_EQ(OutageAfter(2s), waits.ends_with('-') ? privatestore::kNoOutage : 1);
   }
 }
 
@@ -180,8 +180,8 @@ TEST_F(FetchWaitsTest, AShortLivedSetIsGivenUpEarlyOnlyIfAHolderIsUnreachable) {
 
 TEST_F(FetchWaitsTest, AReadWaitsOnlyForItsCollectionAndItsTransactions) {
   Miss({Set(At(2, 2))});
-  for (const CollectionName& name : {CollectionName("cc", "c"), {"cc", "other"}, {"other", "c"}}) {
-    EXPECT_EQ(table_->FindAwaited({2, 2}, {2, 2}, &name) != nullptr, name == CollectionOf(At(2)));
+  for (const privatestore::CollectionName& name : {privatestore::CollectionName("cc", "c"), {"cc", "other"}, {"other", "c"}}) {
+    EXPECT_EQ(table_->FindAwaited({2, 2}, {2, 2}, &name) != nullptr, name == privatestore::CollectionOf(At(2)));
   }
   EXPECT_FALSE(table_->FindAwaited({2, 3}, {9, 0}) || table_->FindAwaited({}, {2, 1}));
 }
@@ -245,9 +245,9 @@ TEST_F(FetchWaitsTest, ListenersWaitNoLongerThanOtherApplications) {
 }
 
 TEST_F(FetchWaitsTest, ARestartContinuesOnlyTheWaitsThatHadNotEnded) {
-  StoreOutcome outcome;
+  privatestore::StoreOutcome outcome;
   for (std::uint64_t block = 1; block <= 4; ++block) {
-    outcome.listed_missing.emplace_back(At(block), MissingRecord()).second.is_awaited = block == 4;
+    outcome.listed_missing.emplace_back(At(block), privatestore::MissingRecord()).second.is_awaited = block == 4;
   }
   Update(outcome);
   EXPECT_EQ(WaitsAfter(19s), "---A");
@@ -256,22 +256,22 @@ TEST_F(FetchWaitsTest, ARestartContinuesOnlyTheWaitsThatHadNotEnded) {
 
 TEST_F(FetchWaitsTest, AnOutageBeginsWithALongWaitAndOutlastsIt) {
   Miss({Set(At(1))});
-  EXPECT_EQ(OutageAfter(MissingTable::kShortestOutage / 2), kNoOutage);
+  EXPECT_EQ(OutageAfter(MissingTable::kShortestOutage / 2), privatestore::kNoOutage);
   Found(At(1));
-  EXPECT_EQ(OutageAfter(5s), kNoOutage);
+  EXPECT_EQ(OutageAfter(5s), privatestore::kNoOutage);
   Miss({Set(At(2)), Set(At(3))});
   EXPECT_EQ(OutageAfter(MissingTable::kShortestOutage + 1ms), 2U);
   Found(At(2));
   EXPECT_EQ(OutageAfter(MissingTable::kCatchUpTime - 1ms), 2U);
   EXPECT_EQ(OutageAfter(2ms), 3U);
   Found(At(3));
-  EXPECT_EQ(OutageAfter(MissingTable::kCatchUpTime + 1ms), kNoOutage);
+  EXPECT_EQ(OutageAfter(MissingTable::kCatchUpTime + 1ms), privatestore::kNoOutage);
 }
 
 TEST_F(FetchWaitsTest, AShortWaitIsNoOutageEvenIfAnotherOneFollows) {
   Miss({Set(At(1))});
   Found(At(1));
-  EXPECT_EQ(OutageAfter(2s), kNoOutage);
+  EXPECT_EQ(OutageAfter(2s), privatestore::kNoOutage);
   Miss({Set(At(2))});
   EXPECT_EQ(OutageAfter(2s), 2U);
   Found(At(2));
@@ -282,7 +282,7 @@ TEST_F(FetchWaitsTest, ARemovalRestartsNoTimeoutEvenIfItLeavesNoGap) {
   reaches_ = true;
   Miss({Set(At(1)), Set(At(1, 1)), Set(At(2))});
   EXPECT_EQ(WaitsAfter(15s), "AA--");
-  StoreOutcome outcome;
+  privatestore::StoreOutcome outcome;
   outcome.found = {At(1, 1)};
   Update(outcome);
   table_->Received(At(1, 1), Now());
@@ -299,8 +299,8 @@ TEST_F(FetchWaitsTest, NoApplicationWaitsForTheSetsOfAnOldBlock) {
 TEST_F(FetchWaitsTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout) {
   Start({}, {.max_missing = 2});
   Miss({Set(At(1, 0)), Set(At(1, 1)), Set(At(1, 2))});
-  for (const SetPlace& place : {At(1, 0), At(1, 1)}) Found(place);
-  const CollectionName other("cc", "other");
+  for (const privatestore::SetPlace& place : {At(1, 0), At(1, 1)}) Found(place);
+  const privatestore::CollectionName other("cc", "other");
   EXPECT_NE(table_->FindAwaited({1, 2}, {1, 2}, &other), nullptr);
   EXPECT_EQ(WaitsAfter(21s), "----");
   EXPECT_FALSE(table_->has_waits());
@@ -309,7 +309,7 @@ TEST_F(FetchWaitsTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout) {
 TEST_F(FetchWaitsTest, SetsBeyondTheBoundAreReadAgainAndRestartTheTimeoutToo) {
   Start({}, {.max_missing = 1});
   Miss({Set(At(1)), Set(At(2)), Set(At(3))});
-  EXPECT_TRUE(table_->NextUnread(Now()) == (SetPlace{1, 0, "", ""}));
+  EXPECT_TRUE(table_->NextUnread(Now()) == (privatestore::SetPlace{1, 0, "", ""}));
   table_->Read({Set(At(2)), Set(At(3)), Set(At(9))}, Now());
   Act();
   EXPECT_EQ(asked_, "123");

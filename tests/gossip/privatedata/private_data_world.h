@@ -38,7 +38,7 @@ class PrivateDataWorld : public ::testing::Test {
   using Sets = std::vector<std::string>;  // private read-write sets
 
   // The node is of Org1MSP, like the endorser and the member; the stranger is of Org2MSP.
-  void Build(PrivateDataLimits limits = {}, const PrivateDataConfig& config = {}) {
+  void Build(privatestore::PrivateDataLimits limits = {}, const privatestore::PrivateDataConfig& config = {}) {
     authority_.SetReaders(kChannel, {kOrg1, kOrg2});
     join_.organizations = {kOrg1, kOrg2};
     simulation::NodePeerOptions options{.name = "node", .organization = kOrg1};
@@ -46,10 +46,10 @@ class PrivateDataWorld : public ::testing::Test {
     options.channel.private_data_limits = limits;
     chain_ = {simulation::MakeBlock(authority_, orderer_, kChannel, 0, "",
                                     {simulation::ConfigTransaction(kChannel, "genesis")})};
-    if (judges_) {
-      meaning_ = std::make_unique<PlayedChain>(chain_[0]);
-      options.judge = [this](const ledger::Ledger& ledger) {
-        return meaning_->View(std::min(ledger.height(), judged_));
+    if (validates_) {
+      meaning_ = std::make_unique<privatestore::PlayedChain>(chain_[0]);
+      options.view_state = [this](const ledger::Ledger& ledger) {
+        return meaning_->View(std::min(ledger.height(), validated_));
       };
     }
     node_ = std::make_unique<simulation::NodePeer>(world_, authority_, options);
@@ -155,9 +155,9 @@ class PrivateDataWorld : public ::testing::Test {
   base::Bytes orderer_ = authority_.Issue(simulation::kOrdererMspId, "orderer");
   channel::JoinMessage join_;
   std::vector<base::Bytes> chain_;
-  bool judges_ = false;                // set before Build: the node knows what its blocks mean
-  std::uint64_t judged_ = UINT64_MAX;  // blocks at most
-  std::unique_ptr<PlayedChain> meaning_;
+  bool validates_ = false;                // set before Build: the node knows what its blocks mean
+  std::uint64_t validated_ = UINT64_MAX;  // blocks at most
+  std::unique_ptr<privatestore::PlayedChain> meaning_;
   std::unique_ptr<simulation::NodePeer> node_;
   std::unique_ptr<simulation::GossipPeer> endorser_;
   std::unique_ptr<simulation::GossipPeer> member_;

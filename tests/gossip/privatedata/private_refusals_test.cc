@@ -71,7 +71,7 @@ TEST_F(PrivateRefusalsTest, RequestsAreAnsweredWithinTheirBounds) {
 // Without an element, Fabric's reconciler postpones the set, and then retries only ten blocks in an hour.
 TEST_F(PrivateRefusalsTest, AReconcilerIsToldToAskAgainForAnImportedSetThatWaits) {
   base::IndexBatch batch;
-  ImportedSets(index_, kChannel).Add(PlaceOf(DigestOf("")), PrivateSet("1"), batch);
+  privatestore::ImportedSets(index_, kChannel).Add(privatestore::PlaceOf(DigestOf("")), PrivateSet("1"), batch);
   ASSERT_TRUE(index_.Write(batch, true));
   Open({}, {.reconciliation_enabled = false});
   chain_.AddUnsigned({testing::TransactionWith("imported", "1")});
@@ -87,7 +87,7 @@ TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
   Commit("committed");
   chain_.SetSnapshot(1);
   const auto deliver = [this] {
-    return ReadVisibleSets({index_, kChannel}, *chain_.View(2), 1, [](const std::string&) { return true; });
+    return privatestore::ReadVisibleSets({index_, kChannel}, *chain_.View(2), 1, [](const std::string&) { return true; });
   };
   ASSERT_EQ(Request({DigestOf("")}), "1");
   ASSERT_EQ(Carried(), 1U);

@@ -104,7 +104,7 @@ TEST_F(PushTest, WhatCannotBeKeptIsRefusedWithTheReason) {
     EXPECT_NE(outcome.error().message.find(bad.message), std::string::npos) << outcome.error().message;
     EXPECT_EQ(Refused(bad.reason), ++refused[bad.reason]);
   }
-  EXPECT_EQ(node_->Find(kChannel)->status().private_data, StoreUse());
+  EXPECT_EQ(node_->Find(kChannel)->status().private_data, privatestore::StoreUse());
   EXPECT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
 }
 
@@ -156,7 +156,7 @@ TEST_F(PushTest, WhatIsPurgedMakesPlaceForOthers) {
   const int first = fill();
   for (int i = 0; i < 6; ++i) Commit({"transaction"});
   ASSERT_TRUE(RunUntil([&] { return node_->Find(kChannel)->status().private_data.sets == 0; }));
-  EXPECT_EQ(node_->Find(kChannel)->status().private_data, StoreUse());
+  EXPECT_EQ(node_->Find(kChannel)->status().private_data, privatestore::StoreUse());
   EXPECT_EQ(fill(), first);
 }
 
@@ -201,27 +201,27 @@ TEST_F(PushTest, OldSetsGoWhenTheChainHasGrownByTheRetention) {
 }
 
 // As while the world state is built anew.
-TEST_F(PushTest, NothingIsTooOldForABlockThatIsNotJudged) {
-  judges_ = true;
+TEST_F(PushTest, NothingIsTooOldForABlockThatIsNotValidated) {
+  validates_ = true;
   Build({}, {.transient_store_blocks = 2});
   meaning_->Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
-  judged_ = 1;
+  validated_ = 1;
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("never committed", "42")));
   Commit({TransactionWith("tx", "42")});
   for (int i = 0; i < 6; ++i) Commit({"transaction"});
   world_.scheduler().RunFor(1s);
   EXPECT_EQ(node_->Find(kChannel)->status().private_data.sets, 2U);
-  judged_ = UINT64_MAX;
+  validated_ = UINT64_MAX;
   Commit({"transaction"});
   ASSERT_TRUE(RunUntil([&] { return node_->Find(kChannel)->status().private_data.sets == 0; }));
-  const CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
+  const privatestore::CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
   EXPECT_EQ(reader.Read({1, 0, testing::kChaincode, testing::kCollection}).value(), PrivateSet("42"));
 }
 
-TEST_F(PushTest, WhereNoBlockIsEverJudgedOldSetsGoAllTheSame) {
-  judges_ = true;
-  judged_ = 0;
+TEST_F(PushTest, WhereNoBlockIsEverValidatedOldSetsGoAllTheSame) {
+  validates_ = true;
+  validated_ = 0;
   Build({}, {.transient_store_blocks = 2});
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   for (int i = 0; i < 6; ++i) Commit({"transaction"});

@@ -7,7 +7,7 @@ namespace {
 class RecoveryTest : public PrivateDataWorld {
  protected:
   void SetUp() override {
-    judges_ = true;
+    validates_ = true;
     Build();
     meaning_->Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
     ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
@@ -47,7 +47,7 @@ class RecoveryTest : public PrivateDataWorld {
     node_->disk().RemoveIndex("index");
     chain_ = {simulation::MakeBlock(authority_, orderer_, kChannel, 0, "",
                                     {simulation::ConfigTransaction(kChannel, genesis)})};
-    earlier_ = std::exchange(meaning_, std::make_unique<PlayedChain>(chain_[0]));
+    earlier_ = std::exchange(meaning_, std::make_unique<privatestore::PlayedChain>(chain_[0]));
     meaning_->Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
     ASSERT_TRUE(
         node_->Join({.name = kChannel, .genesis = chain_[0], .configuration = {.join = join_, .orderers = {}}}));
@@ -77,7 +77,7 @@ class RecoveryTest : public PrivateDataWorld {
   }
 
   comm::AcceptedMessages requests_;
-  std::unique_ptr<PlayedChain> earlier_;
+  std::unique_ptr<privatestore::PlayedChain> earlier_;
 };
 
 TEST_F(RecoveryTest, WhatWasLostComesFromAMemberEachTime) {

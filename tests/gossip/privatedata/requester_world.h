@@ -81,7 +81,7 @@ class RequesterWorld {
   explicit RequesterWorld(std::uint64_t seed) : world_(seed), authority_(seed) {}
 
   // Givers of Org1MSP, then of Org2MSP; afterwards the node is connected to all.
-  void Build(std::size_t own, std::size_t foreign = 0, PrivateDataLimits limits = {}) {
+  void Build(std::size_t own, std::size_t foreign = 0, privatestore::PrivateDataLimits limits = {}) {
     world_.network().SetDefaultLink({.latency_min = kLinkLatency, .latency_max = kLinkLatency});
     authority_.SetReaders(kChannel, {kOrg1, kOrg2});
     join_.organizations = {kOrg1, kOrg2};
@@ -115,13 +115,13 @@ class RequesterWorld {
     requester_ = std::make_unique<SetRequester>(
         node_->host().environment(), node_->gossip(), kChannel, limits,
         SetRequester::Observers{
-            .received = [this](std::vector<ReceivedSet> sets, auto done) { Received(sets, std::move(done)); },
-            .not_found = [this](const MissingSet& set,
+            .received = [this](std::vector<privatestore::ReceivedSet> sets, auto done) { Received(sets, std::move(done)); },
+            .not_found = [this](const privatestore::MissingSet& set,
                                 const std::vector<wire::PkiId>& asked) { not_found_.emplace(set.tx_id, asked); }});
   }
 
   // A set of a transaction, by default of a collection that both organisations have.
-  MissingSet Missing(const std::string& tx_id, std::vector<wire::PkiId> endorsers = {},
+  privatestore::MissingSet Missing(const std::string& tx_id, std::vector<wire::PkiId> endorsers = {},
                      std::vector<std::string> organizations = {kOrg1, kOrg2}) {
     const auto position = positions_.try_emplace(tx_id, positions_.size()).first->second;
     return {.place = {.block = 1,
@@ -133,14 +133,14 @@ class RequesterWorld {
             .organizations = std::move(organizations),
             .endorsers = std::move(endorsers)};
   }
-  std::vector<MissingSet> ManyMissing(std::size_t count) {
-    std::vector<MissingSet> sets;
+  std::vector<privatestore::MissingSet> ManyMissing(std::size_t count) {
+    std::vector<privatestore::MissingSet> sets;
     for (std::size_t i = 0; i < count; ++i) sets.push_back(Missing("tx" + std::to_string(i)));
     return sets;
   }
 
   // What it took until nothing was wanted any more.
-  base::Duration AskAndWait(std::vector<MissingSet> sets, base::Duration limit = 300s) {
+  base::Duration AskAndWait(std::vector<privatestore::MissingSet> sets, base::Duration limit = 300s) {
     const base::SteadyTime since = Now();
     requester_->Ask(std::move(sets));
     EXPECT_TRUE(RunUntil([&] { return requester_->size() == 0; }, limit)) << requester_->size() << " are wanted";
@@ -171,9 +171,9 @@ class RequesterWorld {
     return {.name = name, .organization = organization, .gossip = {}, .host = {}};
   }
   // As a user does who compares the hashes.
-  void Received(const std::vector<ReceivedSet>& sets, std::move_only_function<void(const std::vector<bool>&)> done) {
+  void Received(const std::vector<privatestore::ReceivedSet>& sets, std::move_only_function<void(const std::vector<bool>&)> done) {
     std::vector<bool> right;
-    for (const ReceivedSet& set : sets) {
+    for (const privatestore::ReceivedSet& set : sets) {
       right.push_back(crypto::Sha256(set.rwset).ToString() == set.wanted.hash);
       if (!right.back()) continue;
       EXPECT_TRUE(found_.emplace(set.wanted.tx_id, set.sender).second) << set.wanted.tx_id;

@@ -52,7 +52,7 @@ struct BuiltWorld : RequesterWorld {
 
 // A node with an empty chain, and one member of its channel.
 struct CollectorWorld : BuiltWorld {
-  explicit CollectorWorld(const PrivateDataConfig& config = {}, PrivateDataLimits limits = {}) {
+  explicit CollectorWorld(const privatestore::PrivateDataConfig& config = {}, privatestore::PrivateDataLimits limits = {}) {
     const base::Handle commit = ledger->Commit(genesis, [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger->height() == 1; }, 1s));
     meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
@@ -85,15 +85,15 @@ struct CollectorWorld : BuiltWorld {
   std::size_t Members() { return node_->gossip().PeersOfChannel(kChannel).size(); }
   base::SteadyTime Now() { return world_.scheduler().Now(); }
   void Run(base::Duration duration) { world_.scheduler().RunFor(duration); }
-  CollectionUse Use() const {
+  privatestore::CollectionUse Use() const {
     const auto& collections = data->collections();
     const auto found = collections.find({testing::kChaincode, testing::kCollection});
-    return found == collections.end() ? CollectionUse() : found->second;
+    return found == collections.end() ? privatestore::CollectionUse() : found->second;
   }
 
   base::Bytes genesis = simulation::MakeBlock(authority_, authority_.Issue(simulation::kOrdererMspId, "orderer"),
                                               kChannel, 0, "", {"genesis"});
-  PlayedChain meaning{genesis};
+  privatestore::PlayedChain meaning{genesis};
   simulation::SimulatedDisk disk;
   std::unique_ptr<base::KeyValueIndex> index = disk.OpenIndex("index").value();
   std::unique_ptr<base::KeyValueIndex> private_data = disk.OpenIndex("private_data").value();
@@ -451,11 +451,11 @@ TEST(SetCollectorTest, ForgetsWhatHasLeftTheDisk) {
   for (int i = 0; i < 2; ++i) world.AddBlock("");
   ASSERT_TRUE(world.RunUntil([&] { return world.Use().expired == 1; }, 1min));
   const auto garbage = [&] {
-    CommittedStore store(*world.private_data, kChannel);
+    privatestore::CommittedStore store(*world.private_data, kChannel);
     EXPECT_TRUE(store.Load());
-    return TakeGarbage(store);
+    return privatestore::TakeGarbage(store);
   };
-  EXPECT_EQ(garbage(), (BlockRange{1, 1}));
+  EXPECT_EQ(garbage(), (privatestore::BlockRange{1, 1}));
   world.Run(1min);
   world.AddBlock("");
   world.Run(1s);

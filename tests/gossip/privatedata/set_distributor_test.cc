@@ -65,11 +65,11 @@ class SetDistributorTest : public ::testing::Test {
   void Start(std::vector<std::size_t> peers) {
     simulation::PeerNetworkOptions options{.peers = std::move(peers)};
     options.channel.private_data_limits = limits_;
-    options.judge = [this](const ledger::Ledger& ledger) {
+    options.view_state = [this](const ledger::Ledger& ledger) {
       return ledger.height() == 0 ? nullptr : meaning_->View(ledger.height());
     };
     network_ = std::make_unique<PeerNetwork>(1, std::move(options));
-    meaning_ = std::make_unique<PlayedChain>(network_->chain().block(0));
+    meaning_ = std::make_unique<privatestore::PlayedChain>(network_->chain().block(0));
     network_->StartAll();
   }
 
@@ -125,8 +125,8 @@ class SetDistributorTest : public ::testing::Test {
   base::SteadyTime now() { return network_->world().scheduler().Now(); }
 
   static constexpr const char* kChannel = PeerNetwork::kChannel;
-  PrivateDataLimits limits_;
-  std::unique_ptr<PlayedChain> meaning_;
+  privatestore::PrivateDataLimits limits_;
+  std::unique_ptr<privatestore::PlayedChain> meaning_;
   std::unique_ptr<PeerNetwork> network_;
   std::optional<base::Result<void>> outcome_;
   base::Duration took_{};
@@ -142,7 +142,7 @@ TEST_F(SetDistributorTest, WhatIsEndorsedIsCommittedWithoutAskingAnybody) {
 
   network_->chain().Order({testing::TransactionWith("tx", "42")});
   meaning_->Add(network_->chain().block(1));
-  const SetPlace place{1, 0, kChaincode, kCollection};
+  const privatestore::SetPlace place{1, 0, kChaincode, kCollection};
   ASSERT_TRUE(network_->RunUntil(
       [&] {
         for (std::size_t i = 0; i < network_->size(); ++i) {

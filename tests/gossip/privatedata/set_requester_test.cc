@@ -60,7 +60,7 @@ TEST_F(SetRequesterTest, ASetOfTheBacklogGoesFirstOnceItIsAwaited) {
   SetRequester requester(node_->host().environment(), node_->gossip(), kChannel, {},
                          {.received = [](const auto&, const auto&) {},
                           .not_found = [](const auto&, const auto&) {},
-                          .is_awaited = [&](const SetPlace& place) { return place.block == awaited_block; }});
+                          .is_awaited = [&](const privatestore::SetPlace& place) { return place.block == awaited_block; }});
   std::vector sets{Missing("old"), Missing("new")};
   sets[1].place.block = 9;
   requester.Ask(sets);
@@ -118,7 +118,7 @@ TEST_F(SetRequesterTest, AFasterPeerWinsAgainstOneThatTrickles) {
 
 TEST_F(SetRequesterTest, SetsFromAStateResponseAreNotAskedForUnlessTheyAreWrongOrOld) {
   Build(1);
-  const std::vector<MissingSet> sets = ManyMissing(3);
+  const std::vector<privatestore::MissingSet> sets = ManyMissing(3);
   const wire::BlockPayload block{.number = 1,
                                  .block = base::Bytes("block"),
                                  .private_data = {CarriedPayload(0, ContentOf("tx0")), CarriedPayload(1, "a lie"),
@@ -138,7 +138,7 @@ TEST_F(SetRequesterTest, SetsFromAStateResponseCountOnlyIfItsSenderIsInTheChanne
   simulation::GossipPeer outsider(world_, authority_, Options("outsider", kOrg1));
   outsider.Start();
   const auto time_after_response = [&](simulation::GossipPeer& sender, const std::string& tx_id) {
-    const MissingSet set = Missing(tx_id);
+    const privatestore::MissingSet set = Missing(tx_id);
     const wire::BlockPayload block{.number = 1,
                                    .block = base::Bytes("block"),
                                    .private_data = {CarriedPayload(set.place.transaction, ContentOf(tx_id))}};
@@ -244,13 +244,13 @@ TEST_F(SetRequesterTest, ADeadPeerDoesNotHoldManySetsUp) {
 }
 
 // What the user has not looked at yet takes memory.
-TEST_F(SetRequesterTest, NobodyIsAskedWhileTooMuchIsUnjudged) {
-  Build(1, 0, {.first_request_sets = 1, .max_unjudged_bytes = 1});
+TEST_F(SetRequesterTest, NobodyIsAskedWhileTooMuchIsUnchecked) {
+  Build(1, 0, {.first_request_sets = 1, .max_unchecked_bytes = 1});
   std::vector<std::move_only_function<void(const std::vector<bool>&)>> verdicts;
   SetRequester requester(
-      node_->host().environment(), node_->gossip(), kChannel, {.first_request_sets = 1, .max_unjudged_bytes = 1},
-      {.received = [&](const std::vector<ReceivedSet>&, auto done) { verdicts.push_back(std::move(done)); },
-       .not_found = [](const MissingSet&, const std::vector<wire::PkiId>&) {}});
+      node_->host().environment(), node_->gossip(), kChannel, {.first_request_sets = 1, .max_unchecked_bytes = 1},
+      {.received = [&](const std::vector<privatestore::ReceivedSet>&, auto done) { verdicts.push_back(std::move(done)); },
+       .not_found = [](const privatestore::MissingSet&, const std::vector<wire::PkiId>&) {}});
   requester.Ask(ManyMissing(2));
   EXPECT_FALSE(RunUntil([&] { return Requests() == 2; }, 30s));
   ASSERT_EQ(verdicts.size(), 1U);
@@ -267,14 +267,14 @@ TEST_F(SetRequesterTest, ItMayBeDestroyedInItsCallbacks) {
     giver(0).play = found ? PlayedGiver::GiveAll : PlayedGiver::Refuse;
     std::unique_ptr<SetRequester> requester;
     requester = std::make_unique<SetRequester>(
-        node_->host().environment(), node_->gossip(), kChannel, PrivateDataLimits(),
+        node_->host().environment(), node_->gossip(), kChannel, privatestore::PrivateDataLimits(),
         SetRequester::Observers{
             .received =
-                [&](const std::vector<ReceivedSet>&, auto done) {
+                [&](const std::vector<privatestore::ReceivedSet>&, auto done) {
                   requester.reset();
                   done({true});
                 },
-            .not_found = [&](const MissingSet&, const std::vector<wire::PkiId>&) { requester.reset(); }});
+            .not_found = [&](const privatestore::MissingSet&, const std::vector<wire::PkiId>&) { requester.reset(); }});
     requester->Ask(ManyMissing(30));
     EXPECT_TRUE(RunUntil([&] { return requester == nullptr; }, 1s));
   }
@@ -289,9 +289,9 @@ TEST(SetRequesterRandomTest, WhatAnHonestPeerHasIsFound) {
     constexpr std::size_t kPeers = 6;
     world.Build(3, 3);
     std::map<std::string, bool> can_be_found;
-    std::vector<MissingSet> sets = world.ManyMissing(300);
+    std::vector<privatestore::MissingSet> sets = world.ManyMissing(300);
     std::vector<std::set<std::string>> has(kPeers);
-    for (MissingSet& set : sets) {
+    for (privatestore::MissingSet& set : sets) {
       for (int i = 0; i < 2; ++i) set.endorsers.push_back(world.Id(random.Below(kPeers)));
       can_be_found[set.tx_id] = false;
       for (auto& sets_of_peer : has) {

@@ -20,9 +20,9 @@ using testing::PrivateTransaction;
 using testing::WriteSet;
 
 // Takes its keys, definitions and transactions from a played chain.
-struct PlayedHeldState final : HeldState {
-  PlayedHeldState(const follower::JudgedBlocks& blocks, const CommittedReader& sets, const FaultyChain& played)
-      : HeldState(blocks, sets), chain(played) {}
+struct PlayedHeldState final : privatestore::HeldState {
+  PlayedHeldState(const committer::ValidatedBlocks& blocks, const privatestore::CommittedReader& sets, const privatestore::FaultyChain& played)
+      : privatestore::HeldState(blocks, sets), chain(played) {}
   Result<std::optional<state::StoredValue>> Get(ByteView name_space, ByteView key) const override {
     return chain.Get(name_space, key);
   }
@@ -37,23 +37,23 @@ struct PlayedHeldState final : HeldState {
     return chain.ReadEnvelope(location);
   }
 
-  const FaultyChain& chain;
+  const privatestore::FaultyChain& chain;
 };
 
-class StoreReadsTest : public OpenStoreWorld {
+class StoreReadsTest : public privatestore::OpenStoreWorld {
  protected:
   StoreReadsTest() {
-    reader_ = CommittedReader(index_, "mychannel", heights_);
+    reader_ = privatestore::CommittedReader(index_, "mychannel", heights_);
     EXPECT_TRUE(verdicts_->store.Open());
   }
 
   // Stores a set that no block names.
-  void Plant(const SetPlace& place, const Writes& writes) {
+  void Plant(const privatestore::SetPlace& place, const Writes& writes) {
     const std::string rwset = WriteSet(writes);
-    Edit([&](CommittedStore& store) { EXPECT_TRUE(store.Hold(place, rwset, {NamedKeyHashes(rwset)}, false)); });
+    Edit([&](privatestore::CommittedStore& store) { EXPECT_TRUE(store.Hold(place, rwset, {privatestore::NamedKeyHashes(rwset)}, false)); });
   }
   SetReaders Readers() {
-    return {{index_, "mychannel"}, reader_, std::make_shared<FaultyChain>(chain_, index_), 0, UINT64_MAX};
+    return {{index_, "mychannel"}, reader_, std::make_shared<privatestore::FaultyChain>(chain_, index_), 0, UINT64_MAX};
   }
   // Searches as the responder does.
   Result<std::string> Answer(const wire::PrivateDataDigest& digest, bool uses_block) {
@@ -71,9 +71,9 @@ class StoreReadsTest : public OpenStoreWorld {
     return text;
   }
   Result<std::string> Events(std::uint64_t block) {
-    FaultyChain chain(chain_, index_);
+    privatestore::FaultyChain chain(chain_, index_);
     const auto sets =
-        ReadVisibleSets(reader_.PinnedAt(chain.height()), chain, block, [](const std::string&) { return true; });
+        privatestore::ReadVisibleSets(reader_.PinnedAt(chain.height()), chain, block, [](const std::string&) { return true; });
     if (!sets) return std::unexpected(sets.error());
     std::string text;
     for (const auto& [index, bytes] : *sets) {
@@ -93,9 +93,9 @@ class StoreReadsTest : public OpenStoreWorld {
       block[0].codes = std::string(1, '\0');
       EXPECT_TRUE(verdicts_->store.Write(block, false));
     }
-    const FaultyChain chain(chain_, index_);
+    const privatestore::FaultyChain chain(chain_, index_);
     const PlayedHeldState state(
-        follower::JudgedBlocks(ledger_->reader(), verdicts_, chain.height(), chain.first_block()), reader_, chain);
+        committer::ValidatedBlocks(ledger_->reader(), verdicts_, chain.height(), chain.first_block()), reader_, chain);
     std::string rows;
     const auto scanned = state.ScanPrivate(kChaincode, kCollection, "", end, [&](ByteView key, ByteView value) {
       rows += fmt::format("{}{} ", key, value);
@@ -115,19 +115,19 @@ class StoreReadsTest : public OpenStoreWorld {
   }
   void WithAndWithoutIndex(const std::function<void()>& check) {
     check();
-    auto catalog = index_.records.extract(Prefix(kCatalogKind));
+    auto catalog = index_.records.extract(Prefix(privatestore::kCatalogKind));
     SCOPED_TRACE("without an index");
     check();
     index_.records.insert(std::move(catalog));
   }
-  void Want(const std::vector<IndexedCollection>& indexes) {
-    work_.indexes = std::make_shared<std::vector<IndexedCollection>>(indexes);
+  void Want(const std::vector<privatestore::IndexedCollection>& indexes) {
+    work_.indexes = std::make_shared<std::vector<privatestore::IndexedCollection>>(indexes);
   }
   std::string KeysBy(const char* column) { return KeysByCursor({{column}, "", "\xff\xff"}).value(); }
 
-  std::shared_ptr<ReaderHeights> heights_ = std::make_shared<ReaderHeights>();
-  std::shared_ptr<follower::OpenState> verdicts_ =
-      std::make_shared<follower::OpenState>(std::make_unique<FaultyIndex>());
+  std::shared_ptr<privatestore::ReaderHeights> heights_ = std::make_shared<privatestore::ReaderHeights>();
+  std::shared_ptr<committer::OpenState> verdicts_ =
+      std::make_shared<committer::OpenState>(std::make_unique<privatestore::FaultyIndex>());
   std::uint64_t validated_ = 0;
 };
 
@@ -191,7 +191,7 @@ TEST_F(StoreReadsTest, AnAnswerIsBoundedAndFinalOnlyIfNothingIsHidden) {
   readers.chain = chain_.View(3);
   EXPECT_EQ(FindSettledSets(readers, blocks, 1000).value().blocks, 2U);
 
-  index_.records.erase(Prefix(kHeldKind) + PlaceKey(At(1)));
+  index_.records.erase(Prefix(privatestore::kHeldKind) + privatestore::PlaceKey(At(1)));
   EXPECT_EQ(ReadFoundSets(readers, committed.sets, 1000).value().elements.size(), 1U);
   index_.records[std::string(base::kDamageMark)] = "repaired";
   EXPECT_THAT(ErrorOf(ReadFoundSets(readers, committed.sets, 1000)), HasSubstr("recovering"));
@@ -258,7 +258,7 @@ TEST_F(StoreReadsTest, ARecoveryDuringARangeNeverLeavesARowOut) {
   WithAndWithoutIndex([&] {
     const auto before = index_.records;
     index_.instead_of_fault = [&] {
-      index_.records.erase(Prefix(kHeldKind) + PlaceKey(At(2)));
+      index_.records.erase(Prefix(privatestore::kHeldKind) + privatestore::PlaceKey(At(2)));
       index_.records[std::string(base::kDamageMark)] = "repaired";
     };
     for (std::int64_t operation = 0, left = -1; left < 0; ++operation) {
@@ -285,39 +285,39 @@ TEST_F(StoreReadsTest, AnOlderStateHasItsRemovedValuesInOrderOrFails) {
   EXPECT_EQ(KeysByCursor({{}, "a", "c"}).value() + KeysByCursor({{}, "b", "c"}).value(), "abb");
   WithAndWithoutIndex([&] { ExpectNoOtherAnswer("a1 b1 ", [&] { return Rows(9, "c"); }); });
 
-  const FaultyChain state(chain_, index_);
-  ValueCursor cursor(reader_, state, name_, {});
+  const privatestore::FaultyChain state(chain_, index_);
+  privatestore::ValueCursor cursor(reader_, state, name_, {});
   ASSERT_TRUE(cursor.Open().value());
   EXPECT_EQ(cursor.Skip(21).value(), 21U);
   heights_->removed()->SetLost(name_, 9);
   query::Effort effort;
   EXPECT_FALSE(cursor.Next(effort));
-  EXPECT_FALSE(CommittedValues(reader_, state, 2).Find(kChaincode, kCollection, "a"));
+  EXPECT_FALSE(privatestore::CommittedValues(reader_, state, 2).Find(kChaincode, kCollection, "a"));
   WithAndWithoutIndex([&] { EXPECT_THAT(ErrorOf(Rows()), HasSubstr("later blocks have removed")); });
 }
 
 TEST_F(StoreReadsTest, AValueBehindManyPoliciesIsFoundWhileTheIndexCannotTell) {
   PushAndCommit("value", {{"a", "1"}});
   Settle();
-  Edit([&](CommittedStore& store) {
+  Edit([&](privatestore::CommittedStore& store) {
     for (std::uint64_t block = 2; block < 40; ++block) store.Describe(At(block), {Hash("a")});
   });
   SetKey("a", "1", 39);
-  const FaultyChain state(chain_, index_);
+  const privatestore::FaultyChain state(chain_, index_);
   const auto read = [&]() -> Result<std::string> {
-    const auto found = CommittedValues(reader_, state, 40).Find(kChaincode, kCollection, "a");
-    return found ? Result<std::string>(found->value_or(KeyValue()).value) : std::unexpected(found.error());
+    const auto found = privatestore::CommittedValues(reader_, state, 40).Find(kChaincode, kCollection, "a");
+    return found ? Result<std::string>(found->value_or(privatestore::KeyValue()).value) : std::unexpected(found.error());
   };
   ExpectNoOtherAnswer("1", read);
   const auto before = index_.records;
   const std::pair<std::string, std::string> records[] = {
-      {Prefix(kCatalogKind), ""},
-      {Prefix(kCatalogKind), EncodeValueCatalog({{{.phase = ValueCatalog::Phase::kBuilding}}})},
-      {Prefix(kCatalogKind), EncodeValueCatalog({{{.phase = ValueCatalog::Phase::kComplete}}, 41})},
-      {Prefix(kUseKind) + CollectionKey(name_), ""}};
+      {Prefix(privatestore::kCatalogKind), ""},
+      {Prefix(privatestore::kCatalogKind), privatestore::EncodeValueCatalog({{{.phase = privatestore::ValueCatalog::Phase::kBuilding}}})},
+      {Prefix(privatestore::kCatalogKind), privatestore::EncodeValueCatalog({{{.phase = privatestore::ValueCatalog::Phase::kComplete}}, 41})},
+      {Prefix(privatestore::kUseKind) + privatestore::CollectionKey(name_), ""}};
   for (const auto& record : records) {
     index_.instead_of_fault = [&] {
-      index_.records.erase(index_.records.lower_bound(Prefix(kEntryKind)));
+      index_.records.erase(index_.records.lower_bound(Prefix(privatestore::kEntryKind)));
       index_.records[record.first] = record.second;
     };
     for (std::int64_t operation = 0; operation < 10; ++operation) {
@@ -337,7 +337,7 @@ TEST_F(StoreReadsTest, AnEqualValueOfAnotherCollectionIsNoRow) {
     ADD_FAILURE() << key;
     return true;
   };
-  EXPECT_TRUE(CommittedValues(reader_, *chain_.View(2)).Scan(kChaincode, kCollection, "", "", visit, {.max_keys = 0}));
+  EXPECT_TRUE(privatestore::CommittedValues(reader_, *chain_.View(2)).Scan(kChaincode, kCollection, "", "", visit, {.max_keys = 0}));
 }
 
 TEST_F(StoreReadsTest, EachIndexHasOnlyTheLiveValuesOfItsCollectionInItsOwnOrder) {
@@ -355,12 +355,12 @@ TEST_F(StoreReadsTest, EachIndexHasOnlyTheLiveValuesOfItsCollectionInItsOwnOrder
   Plant({9, 1, kChaincode, "other"}, documents);
   Settle();
   EXPECT_EQ(KeysBy("m") + KeysBy("n"), "abba");
-  EXPECT_EQ(Records(kEntryKind), 3 * 2 + 2 * 2U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 3 * 2 + 2 * 2U);
 
   // A release with another collation has built one index.
-  ValueCatalog catalog = ReadValueCatalog(index_, std::string("mychannel") + '\0').value().value();
+  privatestore::ValueCatalog catalog = privatestore::ReadValueCatalog(index_, std::string("mychannel") + '\0').value().value();
   catalog.indexes.at(1).sort_version = "other";
-  index_.records[Prefix(kCatalogKind)] = EncodeValueCatalog(catalog);
+  index_.records[Prefix(privatestore::kCatalogKind)] = privatestore::EncodeValueCatalog(catalog);
   EXPECT_EQ(KeysBy("m"), "unusable");
   Restart();
   EXPECT_FALSE(Job().index_garbage.ranges.empty());
@@ -369,35 +369,35 @@ TEST_F(StoreReadsTest, EachIndexHasOnlyTheLiveValuesOfItsCollectionInItsOwnOrder
   EXPECT_EQ(KeysBy("m"), "ab");
   Commit("purges", {Purge("a")});
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 3 + 2 * 2U);
-  EXPECT_EQ(Records(kPrunedKind), 0U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 3 + 2 * 2U);
+  EXPECT_EQ(Records(privatestore::kPrunedKind), 0U);
 }
 
 TEST_F(StoreReadsTest, ALargeIndexIsRemovedAndBuiltInPartsAndAnswersOnlyWhenComplete) {
   for (const char* id : {"a", "b"}) {
     Writes writes;
     for (const char* key : {"1", "2", "3"})
-      writes.push_back({std::string(id) + key, std::string(kBytesOfValuePart / 2, 'x')});
+      writes.push_back({std::string(id) + key, std::string(privatestore::kBytesOfValuePart / 2, 'x')});
     PushAndCommit(id, writes);
   }
   Settle();
   // The entries get the size of copies, which are removed in the same way.
   for (auto& [key, value] : index_.records) {
-    if (key.starts_with(Prefix(kEntryKind))) value.resize(kBytesOfValuePart / 2);
+    if (key.starts_with(Prefix(privatestore::kEntryKind))) value.resize(privatestore::kBytesOfValuePart / 2);
   }
-  index_.records.erase(Prefix(kCatalogKind));
+  index_.records.erase(Prefix(privatestore::kCatalogKind));
   Restart();
   std::string entries;
   for (Job(); KeysByCursor({}).value() == "unusable" && HasMore(); Job())
-    entries += std::to_string(Records(kEntryKind));
+    entries += std::to_string(Records(privatestore::kEntryKind));
   EXPECT_THAT(entries, ::testing::StartsWith("420"));
   EXPECT_THAT(entries, HasSubstr("03"));
   EXPECT_THAT(news_, HasSubstr("the index of private keys is complete"));
   ExpectNoOtherAnswer("a1", [&] { return KeysByCursor({{}, "a1", "a2"}); });
 
-  const FaultyChain state(chain_, index_);
-  ValueCursor cursor(reader_, state, name_, {});
-  query::Effort part(kBytesOfValuePart / 100);
+  const privatestore::FaultyChain state(chain_, index_);
+  privatestore::ValueCursor cursor(reader_, state, name_, {});
+  query::Effort part(privatestore::kBytesOfValuePart / 100);
   ASSERT_TRUE(cursor.Open().value() && cursor.Next(part).value());
   EXPECT_FALSE(cursor.Next(part).value()) << "one large value uses up this part";
   EXPECT_EQ(cursor.Skip(9).value(), 5U);
@@ -412,18 +412,18 @@ TEST_F(StoreReadsTest, PruningKeepsOnlyTheEntriesThatAStateMayNeed) {
   chain_.AddUnsigned({PrivateTransaction("invalid", {{kCollection, {{"x", "1"}, {"y", "1"}}}})}, {0});
   work_.oldest_reader = 4;
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 7U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 7U);
   work_.oldest_reader = 5;
   Restart();
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 3U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 3U);
   EXPECT_TRUE(outcome_.index_garbage.ranges.empty()) << "so few are not worth a compaction";
   Receive(1, late);
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 4U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 4U);
   Commit("repeats a pruned value", {{"c", "2"}});
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 5U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 5U);
   EXPECT_EQ(Rows().value(), "a1 b2 c2 d3 ");
 }
 
@@ -437,7 +437,7 @@ TEST_F(StoreReadsTest, AKeyWhoseLossIsAcceptedIsOmittedAndNeverOutdated) {
   Settle();
   EXPECT_EQ(Rows().value(), "c1 ");
 
-  const HeldState without_store(follower::JudgedBlocks(ledger_->reader(), verdicts_, 4));
+  const privatestore::HeldState without_store(committer::ValidatedBlocks(ledger_->reader(), verdicts_, 4));
   EXPECT_FALSE(without_store.ReadPrivate(kChaincode, kCollection, "a").value() ||
                without_store.OpenPrivate(kChaincode, kCollection, {}).value());
   EXPECT_TRUE(without_store.ScanPrivate(kChaincode, kCollection, "", "", nullptr));
@@ -447,10 +447,10 @@ TEST_F(StoreReadsTest, AQueryFindsAKeyByItsNewValueAndOnlyInCompleteIndexesOfIts
   EXPECT_EQ(KeysBy("n"), "") << "an empty collection needs no index";
   Want({{name_, {"n"}}, {{kChaincode, "other"}, {"m"}}});
   for (const char* value : {R"({"n":1})", R"({"n":2})"}) PushAndCommit(value, {{"a", value}});
-  PushAndCommit("large", {{"b", std::string(kBytesOfValuePart, 'x')}});
+  PushAndCommit("large", {{"b", std::string(privatestore::kBytesOfValuePart, 'x')}});
   Job();
-  const FaultyChain state(chain_, index_);
-  const ValueCursor cursor(reader_, state, name_, {});
+  const privatestore::FaultyChain state(chain_, index_);
+  const privatestore::ValueCursor cursor(reader_, state, name_, {});
   EXPECT_TRUE(cursor.ListIndexes().value().empty());
   Want({{name_, {"n"}}, {name_, {"n", "n"}}});
   Settle();
@@ -459,11 +459,11 @@ TEST_F(StoreReadsTest, AQueryFindsAKeyByItsNewValueAndOnlyInCompleteIndexesOfIts
   EXPECT_EQ(KeysBy("n"), "a");
   EXPECT_EQ(KeysByCursor({{"n", "n"}, "", "\xff\xff"}).value(), "a") << "a later build begins with the first set";
   EXPECT_THAT(news_, HasSubstr("\"m\" is removed"));
-  index_.records.erase(Prefix(kCatalogKind));
+  index_.records.erase(Prefix(privatestore::kCatalogKind));
   Want({});
   Restart();
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 3U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 3U);
 }
 
 TEST_F(StoreReadsTest, PruningLeavesTheSetsAboveAStateThatIsBeingRebuilt) {
@@ -473,16 +473,16 @@ TEST_F(StoreReadsTest, PruningLeavesTheSetsAboveAStateThatIsBeingRebuilt) {
   Plant(At(2), {{"a", "2"}, {"b", "2"}});
   Plant({0, 0, kChaincode, kCollection}, {{"a", "0"}});
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 3U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 3U);
   Commit("second", {{"a", "2"}, {"b", "2"}});
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 2U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 2U);
   EXPECT_EQ(Rows().value(), "a2 b2 ");
 }
 
 TEST_F(StoreReadsTest, PruningThatAReaderHasDelayedIsDoneInParts) {
   Writes writes;
-  while (writes.size() * kBytesOfValueRecord <= kBytesOfValuePart)
+  while (writes.size() * privatestore::kBytesOfValueRecord <= privatestore::kBytesOfValuePart)
     writes.push_back({std::to_string(writes.size()), "1"});
   Plant(At(0), writes);
   Plant({0, 1, kChaincode, kCollection}, {writes[0], {"last", "1"}});
@@ -491,7 +491,7 @@ TEST_F(StoreReadsTest, PruningThatAReaderHasDelayedIsDoneInParts) {
   work_.oldest_reader = 1;
   for (const std::size_t left : {1U, 0U}) {
     EXPECT_EQ(Job().indexing.has_more, left > 0);
-    EXPECT_EQ(Records(kEntryKind), left);
+    EXPECT_EQ(Records(privatestore::kEntryKind), left);
   }
 }
 
@@ -499,7 +499,7 @@ TEST_F(StoreReadsTest, ASetOfFewValuesHasNoCopiesAndARangeReadsItOnce) {
   const std::string value(3000, 'x');
   PushAndCommit("tx", {{"a", value}, {"b", value}, {"c", value}, {"d", value}});
   Settle();
-  EXPECT_EQ(Records(kEntryKind), 4U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 4U);
   index_.bytes_read = 0;
   EXPECT_EQ(KeysByCursor({}).value(), "abcd");
   EXPECT_EQ(index_.bytes_read / value.size(), 4U);
@@ -510,7 +510,7 @@ TEST_F(StoreReadsTest, PruningEndsAlikeAfterAnyFault) {
   Settle();
   work_.oldest_reader = UINT64_MAX;
   SettleDespiteEachFault();
-  EXPECT_EQ(Records(kEntryKind), 2U);
+  EXPECT_EQ(Records(privatestore::kEntryKind), 2U);
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ TEST(Promises, StateInfosOfSeveralUnknownChannelsAreRelayed) {
   for (const std::uint64_t seed : testing::Seeds(kSeeds)) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
     simulation::GossipNetworkOptions options{.peers = {2}, .channel = ""};
-    options.gossip.router.push = gossip::PushKind::kRandom;
+    options.gossip.router.push = spreading::PushKind::kRandom;
     GossipNetwork network(seed, options);
     channel::JoinMessage join;
     join.organizations = {"Org1MSP"};

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 class DispatcherTest : public ::testing::Test {
@@ -69,4 +69,4 @@ TEST_F(DispatcherTest, AHandleMayOutliveIt) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -5,7 +5,7 @@
 
 #include "simulation/world.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 using namespace std::chrono_literals;
@@ -188,4 +188,4 @@ TEST_F(EmitterTest, ABlockWaitsForItsBatchIfSoConfigured) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

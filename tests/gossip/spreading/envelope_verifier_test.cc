@@ -8,7 +8,7 @@
 
 #include "station.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 class EnvelopeVerifierTest : public ::testing::Test {
@@ -198,4 +198,4 @@ TEST_F(EnvelopeVerifierTest, AVerdictIsSharedOnlyForTheSameBytesInTheSameChannel
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -8,7 +8,7 @@
 #include "comm/demultiplexer.h"
 #include "simulation/world.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 using namespace std::chrono_literals;
@@ -147,4 +147,4 @@ TEST_F(IntakeTest, AFinishedMessageFreesThePlaceOfItsOwnSender) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

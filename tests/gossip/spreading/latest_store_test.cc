@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 using namespace std::chrono_literals;
@@ -101,4 +101,4 @@ TEST(LatestStoreTest, AnErasedKeyIsForgotten) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

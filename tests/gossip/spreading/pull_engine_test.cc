@@ -13,7 +13,7 @@
 #include "station.h"
 #include "support/given_peers.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 using Ids = std::vector<std::string>;
@@ -825,4 +825,4 @@ TEST_F(PullEngineTest, ARestartForgetsTheRoundAndTheOverdueRequests) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

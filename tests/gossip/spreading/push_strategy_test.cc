@@ -12,7 +12,7 @@
 
 #include "base/random.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 wire::PkiId IdOf(std::uint64_t number) {
@@ -288,4 +288,4 @@ TEST(RingPushTest, AllPeersAgreeOnSixTopsAndOnTheSponsors) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

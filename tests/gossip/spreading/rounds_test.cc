@@ -11,7 +11,7 @@
 
 #include "simulation/world.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 using namespace std::chrono_literals;
@@ -188,4 +188,4 @@ TEST_F(RoundsTest, ARoundMayDestroyThemAll) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -11,7 +11,7 @@
 #include "station.h"
 #include "support/given_peers.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 using Names = std::set<std::string>;
@@ -606,4 +606,4 @@ TEST_F(RouterTest, APeerOfUnknownOrganisationGetsNoHeartbeatWithOrWithoutTheSche
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 std::vector<Peer> People(std::size_t count) {
@@ -70,4 +70,4 @@ TEST(SelectPeersTest, IsUniformOnBothWays) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

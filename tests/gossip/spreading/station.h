@@ -14,7 +14,7 @@
 #include "simulation/world.h"
 #include "wire/message.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 
 using namespace std::chrono_literals;  // NOLINT
 
@@ -90,4 +90,4 @@ struct Station {
   std::vector<Arrival> arrivals;
 };
 
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

@@ -8,7 +8,7 @@
 #include "spreading/station.h"
 #include "spreading/transfer_watch.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 // The orderer sends one huge block at 20 kB/s.
@@ -147,4 +147,4 @@ TEST_F(TransferTrialTest, OtherPeersAnswersDoNotPostponeATrial) {
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

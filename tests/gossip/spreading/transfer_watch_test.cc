@@ -8,7 +8,7 @@
 #include "spreading/request_budget.h"
 #include "spreading/station.h"
 
-namespace grapevine::gossip {
+namespace grapevine::spreading {
 namespace {
 
 class TransferWatchTest : public ::testing::Test {
@@ -151,4 +151,4 @@ TEST(RequestBudgetRule, AllowsWhatAllSourcesDeliverInThreeSecondsAndSixRoundTrip
 }
 
 }  // namespace
-}  // namespace grapevine::gossip
+}  // namespace grapevine::spreading

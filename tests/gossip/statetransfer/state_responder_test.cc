@@ -252,9 +252,9 @@ TEST_F(StateResponderTest, TwoStationsOneCatchesUpFromTheOther) {
       verifying_ = true;
       verification_ = crypto_.VerifyBlock(kChannel, next_, first->second.first, [this](base::Result<void> verdict) {
         verifying_ = false;
-        auto judged = waiting_.extract(next_);
+        auto validated = waiting_.extract(next_);
         if (verdict) ++next_;
-        judged.mapped().second(std::move(verdict));
+        validated.mapped().second(std::move(verdict));
         Go();
       });
     }

@@ -36,7 +36,7 @@ inline base::Bytes BlockOf(std::uint64_t number, std::size_t bytes = 0) {
   return base::Bytes(std::move(content));
 }
 
-// Takes blocks in order; one is good if it begins like BlockOf. Judges a block when those before it are judged.
+// Takes blocks in order; one is good if it begins like BlockOf. Validates a block when those before it are validated.
 class PlayedSink final : public ledger::BlockSink {
  public:
   explicit PlayedSink(base::Environment environment) : environment_(std::move(environment)) {}
@@ -63,7 +63,7 @@ class PlayedSink final : public ledger::BlockSink {
     next_ = next;
     Advance();
   }
-  // Judges everything that is in order; by itself unless `held`.
+  // Validates everything that is in order; by itself unless `held`.
   void Advance() {
     while (!waiting_.empty() && waiting_.begin()->first <= next_) {
       const auto [number, offer] = std::pair(waiting_.begin()->first, waiting_.begin()->second);

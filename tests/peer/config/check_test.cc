@@ -239,10 +239,10 @@ TEST(ConfigCheckTest, OwnEndpointsCanBeReached) {
 }
 
 TEST(ConfigCheckTest, SaysThatDiscoveryDoesNotListThePeer) {
-  const auto listed = [](bool judges, bool always) {
+  const auto listed = [](bool validates, bool always) {
     return CheckWith([&](Configuration& c) {
       c.gossip.external_endpoint = "peer0.example.com:7051";
-      c.validation.enabled = judges;
+      c.validation.enabled = validates;
       c.always_listed = always;
     });
   };

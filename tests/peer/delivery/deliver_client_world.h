@@ -40,14 +40,14 @@ class GivenSink final : public ledger::BlockSink {
     ++offers;
     const std::uint64_t id = next_id_++;
     waiting_[id] = {number, std::move(block), std::move(done)};
-    environment_.executor.After(delay, [this] { Judge(); }).Detach();
+    environment_.executor.After(delay, [this] { VerifyOffered(); }).Detach();
     return base::Handle([this, id] { waiting_.erase(id); });
   }
 
   // Another way into the ledger.
   void Append(base::Bytes block) {
     chain.push_back(std::move(block));
-    environment_.executor.Post([this] { Judge(); });
+    environment_.executor.Post([this] { VerifyOffered(); });
   }
 
   std::vector<base::Bytes> chain;
@@ -65,7 +65,7 @@ class GivenSink final : public ledger::BlockSink {
   };
 
   // One verdict per event: of the first block that can have one.
-  void Judge() {
+  void VerifyOffered() {
     for (auto it = waiting_.begin(); it != waiting_.end(); ++it) {
       if (it->second.number > chain.size()) continue;
       Waiting waiting = std::move(it->second);

@@ -138,7 +138,7 @@ TEST(DeliverServiceRefusal, WhoMayNotRead) {
 }
 
 // The policy is evaluated anew when the configuration has changed.
-TEST(DeliverServiceRefusal, AccessIsJudgedAgainUnderANewConfiguration) {
+TEST(DeliverServiceRefusal, AccessIsCheckedAgainUnderANewConfiguration) {
   ServiceWorld world;
   const auto client = world.Open();
   client->stream().Send(world.Request(From(Specified(4), Specified(100))));

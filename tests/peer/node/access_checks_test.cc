@@ -31,11 +31,11 @@ class AccessChecksTest : public ::testing::Test {
   using TestChannel = ordering::TestChannel;
   using Request = const msp::SignedData&;
 
-  struct GivenView final : follower::ChannelView {
+  struct GivenView final : committer::ChannelView {
     // Freezing it gives the view's `state`.
-    struct Current final : follower::testing::EmptyState {
+    struct Current final : committer::testing::EmptyState {
       explicit Current(const GivenView& of) : view(of) {}
-      base::Result<std::shared_ptr<const JudgedState>> Freeze() const override { return view.state; }
+      base::Result<std::shared_ptr<const StateView>> Freeze() const override { return view.state; }
       const GivenView& view;
     };
 
@@ -46,8 +46,8 @@ class AccessChecksTest : public ::testing::Test {
     }
     void Configure(msp::ChannelConfigPtr next) { Advance({.height = 1, .config = std::move(next)}); }
 
-    base::Result<std::shared_ptr<const follower::JudgedState>> state =
-        std::make_shared<follower::testing::EmptyState>();
+    base::Result<std::shared_ptr<const committer::StateView>> state =
+        std::make_shared<committer::testing::EmptyState>();
   };
 
   static msp::SignedData Signed(const testnet::Member& member, const char* text = "request") {
@@ -230,10 +230,10 @@ TEST_F(AccessChecksTest, APermissionDoesNotHoldUnderAConfigurationThatArrivesDur
 }
 
 TEST_F(AccessChecksTest, ACollectionRefusesNonMembersAsDefinedAndEverybodyIfItIsUnreadable) {
-  services::JudgedChain ledger(host_.environment());
+  services::ValidatedChain ledger(host_.environment());
   // Returns a letter for each check that passes: the collection exists, may be read, and may be written.
   const auto rights = [&](const testnet::Member& client, const std::string& collection = "secrets") {
-    const auto state = std::make_shared<follower::testing::EmptyState>();
+    const auto state = std::make_shared<committer::testing::EmptyState>();
     state->memory = state::MemoryState(static_cast<const state::StateReader&>(ledger.state.memory));
     endorsement::Simulation simulation(state, "transaction");
     endorsement::Collections collections(simulation, *config_, "cc");

@@ -173,7 +173,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
   void ExpectOfAll(const std::function<::testing::Matcher<std::string>(const Service&)>& expected) {
     const std::vector<Service> services = Services();
     const std::vector<Outcome> outcomes = CallAll(services);
-    RunFor(follower::ChannelView::kMaxWait + 1s);
+    RunFor(committer::ChannelView::kMaxWait + 1s);
     for (std::size_t i = 0; i < services.size(); ++i) {
       EXPECT_THAT(outcomes[i](), expected(services[i])) << services[i].name;
     }
@@ -256,11 +256,11 @@ TEST_F(AnswersInDispute, NothingThatDependsOnTheDifferingBlockIsAnswered) {
       EXPECT_EQ(outcome(), expected(service)) << service.name;
     }
   };
-  channel().follower()->SetDispute("others differ", block_ + 1);
+  channel().committer()->SetDispute("others differ", block_ + 1);
   expect_of_waiting([](const Service& service) { return service.needs_state ? "unavailable" : "served"; });
-  channel().follower()->SetDispute("others differ", block_);
+  channel().committer()->SetDispute("others differ", block_);
   expect_of_waiting([](const Service&) { return "unavailable"; });
-  channel().follower()->SetDispute({});
+  channel().committer()->SetDispute({});
   expect_of_waiting([](const Service&) { return "served"; });
 }
 
@@ -268,7 +268,7 @@ class AnswersWhileBehind : public AnswersInDispute {
  protected:
   void FallFarBehind() {
     HoldValidation();
-    for (std::uint64_t i = 0; i <= follower::FollowerConfig().near_blocks; ++i) Store(blocks.Next({.value_bytes = 1}));
+    for (std::uint64_t i = 0; i <= committer::CommitterConfig().near_blocks; ++i) Store(blocks.Next({.value_bytes = 1}));
     RunFor(1min);
   }
   std::string OutcomeAfter(base::Duration time, const Service& service) {
@@ -282,8 +282,8 @@ TEST_F(AnswersWhileBehind, EveryServiceAnswersAtOnceAtTheValidatedHeight) {
   const std::uint64_t validated = height();
   FallFarBehind();
   for (const Service& service : WaitingServices()) EXPECT_EQ(OutcomeAfter(100ms, service), "served") << service.name;
-  channel().follower()->Rebuild("a test wants it");
-  ASSERT_TRUE(RunUntil([&] { return channel().follower()->height() == validated; }));
+  channel().committer()->Rebuild("a test wants it");
+  ASSERT_TRUE(RunUntil([&] { return channel().committer()->height() == validated; }));
   RunFor(1s);
   EXPECT_EQ(OutcomeAfter(100ms, CallingGateway("Evaluate")), "served") << "no greater height was shown";
 }

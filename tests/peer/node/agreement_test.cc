@@ -1,4 +1,4 @@
-// A node whose follower judges a recorded chain, and peers that say what became of it, on virtual time.
+// A node whose committer validates a recorded chain, and peers that say what became of it, on virtual time.
 #include "node/agreement/agreement.h"
 
 #include <gmock/gmock.h>
@@ -18,7 +18,7 @@ namespace grapevine::node {
 namespace {
 
 using namespace std::chrono_literals;
-using follower::testing::Golden;
+using committer::testing::Golden;
 using statetransfer::Server;
 using ::testing::HasSubstr;
 
@@ -84,16 +84,16 @@ class AgreementTest : public statetransfer::TransferWorld {
   void Restart() {
     RunFor(1s);
     agreement_.reset();
-    follower_.reset();
+    committer_.reset();
     RunFor(1s);
     Follow();
-    ASSERT_TRUE(RunUntil([&] { return follower_->height() > 0; }, 60s));
+    ASSERT_TRUE(RunUntil([&] { return committer_->height() > 0; }, 60s));
   }
   void Follow() {
     const base::Environment environment = LoggingEnvironment();
-    follower_ =
-        std::make_unique<follower::Follower>(environment, *ledger_, folder_, kChannel, follower::FollowerConfig());
-    agreement_ = std::make_unique<AgreementCheck>(environment, node_->gossip(), *follower_, kChannel, config_);
+    committer_ =
+        std::make_unique<committer::Committer>(environment, *ledger_, folder_, kChannel, committer::CommitterConfig());
+    agreement_ = std::make_unique<AgreementCheck>(environment, node_->gossip(), *committer_, kChannel, config_);
   }
   // Two organisations do the same, which is enough to outvote the node.
   void StartMajority(const Server::Play& play) { Start({play, play}, "23"); }
@@ -102,17 +102,17 @@ class AgreementTest : public statetransfer::TransferWorld {
     server(index).peer.gossip().LeaveChannel(kChannel);
   }
   void ExpectOnlyAnAlarm() {
-    EXPECT_FALSE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
+    EXPECT_FALSE(RunUntil([&] { return committer_->status().is_trouble(); }, 5min));
     EXPECT_THAT(agreement_->trouble(), HasSubstr("has another world state from block 10 on"));
   }
-  bool IsDisputed() { return follower_->first_disputed() != UINT64_MAX; }
+  bool IsDisputed() { return committer_->first_disputed() != UINT64_MAX; }
   // Everybody has so many blocks.
   void Grow(std::uint64_t height) {
     Commit(height);
     Advertise(std::vector<std::uint64_t>(servers_.size(), height));
-    ASSERT_TRUE(RunUntil([&] { return follower_->height() == height; }, 60s));
+    ASSERT_TRUE(RunUntil([&] { return committer_->height() == height; }, 60s));
   }
-  // The node judges the blocks before the others have them, so that only the newest is compared.
+  // The node validates the blocks before the others have them, so that only the newest is compared.
   void GrowFirst(std::uint64_t height) {
     Commit(height);
     RunFor(1min);
@@ -127,7 +127,7 @@ class AgreementTest : public statetransfer::TransferWorld {
                    [this](const base::Result<void>& stored) {
                      ASSERT_TRUE(stored);
                      --commits_under_way_;
-                     follower_->HeightChanged();
+                     committer_->HeightChanged();
                    })
           .Detach();
     }
@@ -143,10 +143,10 @@ class AgreementTest : public statetransfer::TransferWorld {
   AgreementConfig config_;
   grapevine::testing::KeptLog warnings_;
   simulation::SimulatedDisk disk_;
-  follower::testing::SimulatedStateFolder folder_{disk_};
+  committer::testing::SimulatedStateFolder folder_{disk_};
   std::unique_ptr<base::KeyValueIndex> index_;
   std::unique_ptr<ledger::Ledger> ledger_;
-  std::unique_ptr<follower::Follower> follower_;
+  std::unique_ptr<committer::Committer> committer_;
   std::unique_ptr<AgreementCheck> agreement_;
   std::uint64_t commits_under_way_ = 0;
   std::vector<std::uint64_t> asked_;  // blocks, in the order of the questions
@@ -242,7 +242,7 @@ TEST_F(AgreementTest, TakesNothingElseForAnAnswer) {
          [](const Server::Request& request) { Server::Answer(request, {}); },          // no block
          [](const Server::Request& request) { AnswerWith(request, PeersBlock(11)); },  // another block
          [](const Server::Request& request) { AnswerWith(request, base::Bytes("?")); },
-         [](const Server::Request& request) { AnswerWithCommitHash(request, {}); }});  // from who does not judge
+         [](const Server::Request& request) { AnswerWithCommitHash(request, {}); }});  // from who does not validate
   GrowFirst(11);
   RunFor(15min);
   EXPECT_EQ(asked_, std::vector<std::uint64_t>(5, 10));
@@ -250,7 +250,7 @@ TEST_F(AgreementTest, TakesNothingElseForAnAnswer) {
     EXPECT_EQ(Count(result), 1U) << result;
   }
   EXPECT_FALSE(agreement_->last());
-  EXPECT_FALSE(follower_->status().is_trouble());
+  EXPECT_FALSE(committer_->status().is_trouble());
 }
 
 TEST_F(AgreementTest, GoesOnToWhoeverCanTell) {
@@ -267,15 +267,15 @@ TEST_F(AgreementTest, NamesTheFirstDifferingTransactionAndEndsWhenTheOthersAreRe
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
   EXPECT_LE(server(0).requests.size(), 12U);
   RunFor(15min);
-  EXPECT_EQ(follower_->first_disputed(), 10U);
+  EXPECT_EQ(committer_->first_disputed(), 10U);
   EXPECT_THAT(
-      follower_->status().reason,
+      committer_->status().reason,
       ::testing::ContainsRegex(R"(transaction 0 \([0-9a-f]{64}\) is VALID there, and MVCC_READ_CONFLICT here)"));
-  EXPECT_EQ(follower_->status().state, follower::FollowerState::kCurrent);
+  EXPECT_EQ(committer_->status().state, committer::CommitterState::kCurrent);
   EXPECT_EQ(folder_.removals, 0);
   right = true;
   ASSERT_TRUE(RunUntil([&] { return !IsDisputed(); }, 2 * config_.recheck_interval));
-  EXPECT_FALSE(follower_->status().is_trouble());
+  EXPECT_FALSE(committer_->status().is_trouble());
 }
 
 TEST_F(AgreementTest, TwoKindsOfInvalidCodeAreNoDisputeAndALaterForkStillIs) {
@@ -285,7 +285,7 @@ TEST_F(AgreementTest, TwoKindsOfInvalidCodeAreNoDisputeAndALaterForkStillIs) {
   });
   GrowFirst(21);
   RunFor(15min);
-  EXPECT_FALSE(follower_->status().is_trouble());
+  EXPECT_FALSE(committer_->status().is_trouble());
   EXPECT_EQ(agreement_->trouble(), "");
   EXPECT_EQ(Count("equal_codes"), 2U);
   EXPECT_THAT(warnings_.With("another commit hash"),
@@ -293,7 +293,7 @@ TEST_F(AgreementTest, TwoKindsOfInvalidCodeAreNoDisputeAndALaterForkStillIs) {
   fork = 24;
   Grow(27);
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
-  EXPECT_EQ(follower_->first_disputed(), 24U);
+  EXPECT_EQ(committer_->first_disputed(), 24U);
 }
 
 // Block 24 is the chain's first one that sets a policy without a value.
@@ -304,7 +304,7 @@ TEST_F(AgreementTest, WithCouchDbOnlyWarnsAfterAPolicyWasSetWithoutItsValue) {
     GrowFirst(height);
     RunFor(5min);
     EXPECT_THAT(asked_, ::testing::Contains(height - 1));
-    EXPECT_FALSE(follower_->status().is_trouble());
+    EXPECT_FALSE(committer_->status().is_trouble());
     EXPECT_EQ(agreement_->trouble(), "");
   }
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
@@ -317,7 +317,7 @@ TEST_F(AgreementTest, WithCouchDbADifferenceBeforeSuchATransactionIsADispute) {
   StartMajority(ForkedAt(20));
   GrowFirst(31);
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
-  EXPECT_THAT(follower_->status().reason, HasSubstr("from block 20 on: the codes are the same"));
+  EXPECT_THAT(committer_->status().reason, HasSubstr("from block 20 on: the codes are the same"));
 }
 
 TEST_F(AgreementTest, WithCouchDbOtherCodesAreADispute) {
@@ -339,7 +339,7 @@ TEST_F(AgreementTest, BelievesNoSinglePeerAgainstAnother) {
   for (std::uint64_t height = 11; height <= 41; height += 10) {
     Grow(height);
     ASSERT_TRUE(RunUntil([&] { return agreement_->last() && agreement_->last()->block == height - 1; }, 60s));
-    EXPECT_FALSE(follower_->status().is_trouble());
+    EXPECT_FALSE(committer_->status().is_trouble());
   }
   EXPECT_GE(Count("different"), 1U);
   EXPECT_EQ(folder_.removals, 0);
@@ -432,7 +432,7 @@ TEST_F(AgreementTest, TheOperatorDismissesOneDisputeAndTheAlarmStays) {
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
   EXPECT_EQ(Gauge("grapevine_state_differing_peers"), 2);
   play = ForkedAt(15);
-  EXPECT_TRUE(RunUntil([&] { return follower_->first_disputed() == 15; }, 2 * config_.recheck_interval));
+  EXPECT_TRUE(RunUntil([&] { return committer_->first_disputed() == 15; }, 2 * config_.recheck_interval));
 }
 
 TEST_F(AgreementTest, ADisputeOutlastsARestartUntilAnotherOrganisationConfirmsTheBlock) {
@@ -443,8 +443,8 @@ TEST_F(AgreementTest, ADisputeOutlastsARestartUntilAnotherOrganisationConfirmsTh
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 5min));
   play = [](const Server::Request&) {};
   Restart();
-  EXPECT_EQ(follower_->first_disputed(), 10U);
-  EXPECT_THAT(follower_->status().reason, HasSubstr("outvoted about block 10 before its restart"));
+  EXPECT_EQ(committer_->first_disputed(), 10U);
+  EXPECT_THAT(committer_->status().reason, HasSubstr("outvoted about block 10 before its restart"));
   EXPECT_FALSE(RunUntil([&] { return !IsDisputed(); }, 5min));
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 1);
   play = SayTheTruth;
@@ -480,7 +480,7 @@ TEST_F(AgreementTest, ComparesAsSoonAsAnotherPeerHasTheBlock) {
   Start({SayTheTruth, SayTheTruth});
   Commit(15);
   RunFor(15min);
-  EXPECT_EQ(follower_->height(), 15U);
+  EXPECT_EQ(committer_->height(), 15U);
   EXPECT_TRUE(asked_.empty());
   Advertise({1, 15});
   ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 1s));
@@ -494,10 +494,10 @@ TEST_F(AgreementTest, ADisputeEndsWhenSomebodyElseComesBack) {
   RunFor(1min);
   Advertise({11, 11, 1});
   RunFor(15min);
-  EXPECT_TRUE(follower_->status().is_trouble());
+  EXPECT_TRUE(committer_->status().is_trouble());
   Advertise({11, 11, 11});
   ASSERT_TRUE(RunUntil([&] { return !IsDisputed(); }, 60s));
-  EXPECT_FALSE(follower_->status().is_trouble());
+  EXPECT_FALSE(committer_->status().is_trouble());
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
 }
 

@@ -26,9 +26,9 @@ using ::testing::IsEmpty;
 using ::testing::StartsWith;
 using ::testing::UnorderedElementsAre;
 
-class BlockCommitterTest : public ::testing::Test {
+class BlockAppenderTest : public ::testing::Test {
  protected:
-  BlockCommitterTest() {
+  BlockAppenderTest() {
     chain_.push_back(Make(0, "", simulation::ConfigTransaction(kChannel, "genesis"), orderer_));
     const base::Handle commit = ledger_->Commit(chain_[0], [](const auto&) {});
     EXPECT_TRUE(world_.scheduler().RunUntil([&] { return ledger_->height() == 1; }, 1s));
@@ -38,10 +38,10 @@ class BlockCommitterTest : public ::testing::Test {
 
   // Begins anew with `config_`.
   void Open() {
-    committer_.reset();
-    committer_ = std::make_unique<BlockCommitter>(
+    appender_.reset();
+    appender_ = std::make_unique<BlockAppender>(
         host_.environment(), crypto_, *ledger_, config_,
-        BlockCommitter::Observers{.verified =
+        BlockAppender::Observers{.verified =
                                       [this](std::uint64_t number, const base::Bytes&, BlockOrigin origin) {
                                         given_to_gossip_.push_back(
                                             (origin == BlockOrigin::kOrderer ? "orderer's " : "peer's ") +
@@ -53,12 +53,12 @@ class BlockCommitterTest : public ::testing::Test {
                                         EXPECT_GT(ledger_->height(), number);
                                         stored_.push_back(number);
                                         if (!is_config) return;
-                                        EXPECT_TRUE(committer_->is_storing_configuration());
+                                        EXPECT_TRUE(appender_->is_storing_configuration());
                                         if (configured_) configured_();
-                                        committer_->SetEpoch(++epoch_);
+                                        appender_->SetEpoch(++epoch_);
                                       },
                                   .refused = [this](std::uint64_t number) { taken_from_gossip_.push_back(number); }});
-    committer_->SetEpoch(epoch_);
+    appender_->SetEpoch(epoch_);
   }
 
   base::Bytes Make(std::uint64_t number, base::ByteView previous, const std::string& transaction,
@@ -81,7 +81,7 @@ class BlockCommitterTest : public ::testing::Test {
   // `name` hears the verdict.
   base::Handle OfferAs(const std::string& name, std::uint64_t number, const base::Bytes& block,
                        BlockOrigin origin = BlockOrigin::kOrderer) {
-    return committer_->Offer(number, block, origin, [this, name](const base::Result<void>& verdict) {
+    return appender_->Offer(number, block, origin, [this, name](const base::Result<void>& verdict) {
       if (verdict) return heard_.push_back(name + ": known");
       const bool is_busy = verdict.error().code == base::ErrorCode::kExhausted;
       heard_.push_back(name + (is_busy ? ": not now, " : ": ") + verdict.error().message);
@@ -99,7 +99,7 @@ class BlockCommitterTest : public ::testing::Test {
   std::vector<std::string> Heard() { return std::exchange(heard_, {}); }
   std::uint64_t Counted(const std::string& name) { return host_.metrics().CounterValue(name, {{"channel", kChannel}}); }
   void ExpectNothingWaits() {
-    EXPECT_EQ(committer_->pending_bytes(), 0U);
+    EXPECT_EQ(appender_->pending_bytes(), 0U);
     EXPECT_EQ(host_.metrics().GetGauge("gossip_payload_buffer_size", "", {{"channel", kChannel}}).value(), 0);
   }
 
@@ -121,19 +121,19 @@ class BlockCommitterTest : public ::testing::Test {
   std::vector<std::string> given_to_gossip_;
   std::vector<std::uint64_t> taken_from_gossip_;
   std::vector<std::uint64_t> stored_;
-  BlockCommitterConfig config_;
-  std::unique_ptr<BlockCommitter> committer_;
+  BlockAppenderConfig config_;
+  std::unique_ptr<BlockAppender> appender_;
 };
 
-TEST_F(BlockCommitterTest, StoresInOrderWhatComesInAnyOrderFromAnybody) {
+TEST_F(BlockAppenderTest, StoresInOrderWhatComesInAnyOrderFromAnybody) {
   Extend(5);
   Offer(3);
   Gossip(4, chain_[4]);
   Offer("a peer", 2, chain_[2], BlockOrigin::kStateTransfer);
   Run();
   EXPECT_THAT(Heard(), ElementsAre("gossip: known")) << "others wait for it";
-  EXPECT_EQ(committer_->next(), 1U);
-  EXPECT_GT(committer_->pending_bytes(), 0U);
+  EXPECT_EQ(appender_->next(), 1U);
+  EXPECT_GT(appender_->pending_bytes(), 0U);
 
   OfferAs("who does not care any more", 1, chain_[1]).Reset();
   Offer("an orderer", 4, chain_[4]);
@@ -141,7 +141,7 @@ TEST_F(BlockCommitterTest, StoresInOrderWhatComesInAnyOrderFromAnybody) {
   EXPECT_THAT(Heard(), ElementsAre("a peer: known", "3: known", "an orderer: known"));
   EXPECT_THAT(stored_, ElementsAre(1, 2, 3, 4));
   EXPECT_THAT(given_to_gossip_, ElementsAre("orderer's 1", "peer's 2", "orderer's 3"));
-  EXPECT_EQ(committer_->next(), 5U);
+  EXPECT_EQ(appender_->next(), 5U);
   ExpectNothingWaits();
 
   Offer("late", 3, chain_[3]);
@@ -156,7 +156,7 @@ TEST_F(BlockCommitterTest, StoresInOrderWhatComesInAnyOrderFromAnybody) {
   EXPECT_EQ(Counted("grapevine_blocks_invalid"), 0U);
 }
 
-TEST_F(BlockCommitterTest, OfSeveralBlocksOfOneNumberTheTrueOneIsTaken) {
+TEST_F(BlockAppenderTest, OfSeveralBlocksOfOneNumberTheTrueOneIsTaken) {
   Extend(3);
   for (std::uint64_t number = 1; number <= 3; ++number) {
     Offer("first liar", number, Forged(number, "one"));
@@ -168,8 +168,8 @@ TEST_F(BlockCommitterTest, OfSeveralBlocksOfOneNumberTheTrueOneIsTaken) {
     EXPECT_THAT(Heard(),
                 ElementsAre(AllOf(StartsWith("first liar: "), refusal), AllOf(StartsWith("his friend: "), refusal),
                             "orderer: known", "second liar: known"));
-    EXPECT_EQ(committer_->last_refusal()->code, base::ErrorCode::kDenied);
-    EXPECT_THAT(committer_->last_refusal()->message, refusal);
+    EXPECT_EQ(appender_->last_refusal()->code, base::ErrorCode::kDenied);
+    EXPECT_THAT(appender_->last_refusal()->message, refusal);
     EXPECT_EQ(Counted("grapevine_blocks_invalid"), number);
   }
   EXPECT_THAT(stored_, ElementsAre(1, 2, 3));
@@ -177,7 +177,7 @@ TEST_F(BlockCommitterTest, OfSeveralBlocksOfOneNumberTheTrueOneIsTaken) {
   ExpectNothingWaits();
 }
 
-TEST_F(BlockCommitterTest, ARefusedBlockGivesItsPlaceBack) {
+TEST_F(BlockAppenderTest, ARefusedBlockGivesItsPlaceBack) {
   config_.max_candidates = 2;
   Open();
   Extend(2);
@@ -205,7 +205,7 @@ TEST_F(BlockCommitterTest, ARefusedBlockGivesItsPlaceBack) {
   ExpectNothingWaits();
 }
 
-TEST_F(BlockCommitterTest, WhatGossipBringsIsJudgedAtOnceAndForgottenIfItIsForged) {
+TEST_F(BlockAppenderTest, WhatGossipBringsIsValidatedAtOnceAndForgottenIfItIsForged) {
   Extend(3);
   Gossip(3, Forged(3, "one"));
   Gossip(3, chain_[3]);
@@ -219,7 +219,7 @@ TEST_F(BlockCommitterTest, WhatGossipBringsIsJudgedAtOnceAndForgottenIfItIsForge
   ExpectNothingWaits();
 }
 
-TEST_F(BlockCommitterTest, WhatTheOrderersSignedForAnotherChainIsRefused) {
+TEST_F(BlockAppenderTest, WhatTheOrderersSignedForAnotherChainIsRefused) {
   Extend(2);
   Offer("fork", 1, Make(1, HashOf(chain_[1]), "of a fork", orderer_));
   Run();
@@ -232,11 +232,11 @@ TEST_F(BlockCommitterTest, WhatTheOrderersSignedForAnotherChainIsRefused) {
 }
 
 // Block 2 removes an orderer, and block 5 admits it again.
-TEST_F(BlockCommitterTest, AConfigurationBlockJudgesAnewWhatIsBehindIt) {
+TEST_F(BlockAppenderTest, AConfigurationBlockValidatesAgainWhatIsBehindIt) {
   const base::Bytes removed = authority_.Issue(simulation::kOrdererMspId, "removed");
   bool is_removed = false;
   configured_ = [&] { is_removed = !is_removed; };
-  crypto_.judge_block = [&](const base::Bytes& block) -> std::optional<base::Result<void>> {
+  crypto_.validate_block = [&](const base::Bytes& block) -> std::optional<base::Result<void>> {
     if (!is_removed || !block.view().contains(removed.view())) return std::nullopt;
     return base::Fail(base::ErrorCode::kDenied, "its signer was removed");
   };
@@ -280,7 +280,7 @@ TEST_F(BlockCommitterTest, AConfigurationBlockJudgesAnewWhatIsBehindIt) {
   ExpectNothingWaits();
 }
 
-TEST_F(BlockCommitterTest, NothingFollowsAConfigurationBlockBeforeItIsDurable) {
+TEST_F(BlockAppenderTest, NothingFollowsAConfigurationBlockBeforeItIsDurable) {
   Extend(1);
   ExtendByConfiguration();
   Extend(2);
@@ -289,33 +289,33 @@ TEST_F(BlockCommitterTest, NothingFollowsAConfigurationBlockBeforeItIsDurable) {
   Run(4s);
   EXPECT_THAT(Heard(), ElementsAre("1: known", "2: known"));
   EXPECT_EQ(crypto_.block_verifications, 2U);
-  EXPECT_TRUE(committer_->is_storing_configuration());
-  EXPECT_EQ(committer_->next(), 3U);
+  EXPECT_TRUE(appender_->is_storing_configuration());
+  EXPECT_EQ(appender_->next(), 3U);
   Run(4s);
   EXPECT_THAT(Heard(), ElementsAre("3: known", "4: known"));
   EXPECT_EQ(crypto_.block_verifications, 4U) << "each once, under its own configuration";
-  EXPECT_FALSE(committer_->is_storing_configuration());
+  EXPECT_FALSE(appender_->is_storing_configuration());
   EXPECT_THAT(stored_, ElementsAre(1, 2, 3, 4));
 }
 
-TEST_F(BlockCommitterTest, TheWindowMovesWithTheNextBlock) {
+TEST_F(BlockAppenderTest, TheWindowMovesWithTheNextBlock) {
   config_.window = 3;
   Open();
   Extend(5);
-  EXPECT_EQ(committer_->limit(), 4U);
+  EXPECT_EQ(appender_->limit(), 4U);
   Offer(3);
   Offer(4);
   Offer("far above", std::numeric_limits<std::uint64_t>::max(), chain_[5]);
-  const std::size_t bytes = committer_->pending_bytes();
+  const std::size_t bytes = appender_->pending_bytes();
   Gossip(4, chain_[4]);
   Run();
   EXPECT_THAT(Heard(), ElementsAre("4: not now, no buffer space for block 4 now: block 1 is needed first",
                                    HasSubstr("far above: not now, no buffer space for block 18446744073709551615"),
                                    "gossip: known"));
-  EXPECT_EQ(committer_->pending_bytes(), bytes) << "it is passed on, and not kept";
+  EXPECT_EQ(appender_->pending_bytes(), bytes) << "it is passed on, and not kept";
   Offer(1);
   Run();
-  EXPECT_EQ(committer_->limit(), 5U);
+  EXPECT_EQ(appender_->limit(), 5U);
   Offer(4);
   Offer(5);
   Offer(2);
@@ -323,7 +323,7 @@ TEST_F(BlockCommitterTest, TheWindowMovesWithTheNextBlock) {
   EXPECT_THAT(Heard(), ElementsAre("1: known", HasSubstr("5: not now"), "2: known", "3: known", "4: known"));
 }
 
-TEST_F(BlockCommitterTest, WhatWaitsHasBoundedBytes) {
+TEST_F(BlockAppenderTest, WhatWaitsHasBoundedBytes) {
   Extend(5);
   const std::size_t two = chain_[2].size() + chain_[3].size();
   for (const std::size_t bound : {two - 1, two}) {
@@ -332,7 +332,7 @@ TEST_F(BlockCommitterTest, WhatWaitsHasBoundedBytes) {
     Offer(2);
     Offer(3);
     Run();
-    EXPECT_EQ(committer_->pending_bytes(), bound == two ? two : chain_[2].size());
+    EXPECT_EQ(appender_->pending_bytes(), bound == two ? two : chain_[2].size());
     EXPECT_EQ(Heard().size(), bound == two ? 0U : 1U);
   }
   Offer(4);
@@ -341,7 +341,7 @@ TEST_F(BlockCommitterTest, WhatWaitsHasBoundedBytes) {
   Gossip(5, chain_[5]);
   Run();
   EXPECT_THAT(Heard(), ElementsAre("gossip: known"));
-  EXPECT_GT(committer_->pending_bytes(), config_.max_pending_bytes) << "gossip holds it anyway";
+  EXPECT_GT(appender_->pending_bytes(), config_.max_pending_bytes) << "gossip holds it anyway";
   Offer(1);  // without it nothing would ever go on
   Run();
   EXPECT_THAT(Heard(), ElementsAre("1: known", "2: known", "3: known"));
@@ -352,14 +352,14 @@ TEST_F(BlockCommitterTest, WhatWaitsHasBoundedBytes) {
 }
 
 // Blocks whose turn has come wait for the disk, a few of them, and those behind them go on by themselves.
-TEST_F(BlockCommitterTest, ASlowDiskHoldsTheChainUp) {
+TEST_F(BlockAppenderTest, ASlowDiskHoldsTheChainUp) {
   Extend(20);
   config_.max_commits = 3;
   Open();
   host_.workers().Stall(base::WorkKind::kDisk, 2s);
   for (std::uint64_t number = 1; number <= 10; ++number) Offer(number);
   Run(1s);
-  EXPECT_EQ(committer_->next(), 4U);
+  EXPECT_EQ(appender_->next(), 4U);
   Run(2s);
   EXPECT_EQ(stored_.size(), 10U);
   config_.max_commit_bytes = chain_[11].size() + 1;  // all but one are within it
@@ -367,13 +367,13 @@ TEST_F(BlockCommitterTest, ASlowDiskHoldsTheChainUp) {
   host_.workers().Stall(base::WorkKind::kDisk, 2s);
   for (std::uint64_t number = 11; number <= 20; ++number) Offer(number);
   Run(1s);
-  EXPECT_EQ(committer_->next(), 13U);
+  EXPECT_EQ(appender_->next(), 13U);
   Run(2s);
   EXPECT_EQ(stored_.size(), 20U);
   ExpectNothingWaits();
 }
 
-TEST_F(BlockCommitterTest, FewBlocksAreVerifiedAhead) {
+TEST_F(BlockAppenderTest, FewBlocksAreVerifiedAhead) {
   config_.max_verifying = 4;
   Open();
   Extend(10);

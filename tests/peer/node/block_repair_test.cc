@@ -140,22 +140,22 @@ TEST_F(DamagedLedger, ThePeerStartsWithoutAnyOfItsBlockFiles) {
 TEST_F(DamagedLedger, ARepairKeepsTheTrustInFabricsCodes) {
   Start(1);
   const auto describe = [&] {
-    return follower::DescribeTrustedBlocks(ledger::ParseBlock(reader().Read(5).value()).value());
+    return committer::DescribeTrustedBlocks(ledger::ParseBlock(reader().Read(5).value()).value());
   };
   const base::Bytes stored = reader().Read(5).value();
   ledger::BlockView other = ledger::ParseBlock(stored).value();
   other.metadata[0] = "the signature of another orderer";
   network_->orderer(0).Behave({.lies = {{5, base::Bytes(ledger::SerializeBlock(other))}}});
   const std::string before = describe();
-  ASSERT_TRUE(reader().WriteNote(follower::kTrustedBlocksNote, before));
+  ASSERT_TRUE(reader().WriteNote(committer::kTrustedBlocksNote, before));
   ZeroBlocks(5, 6);
   ExpectRepaired(1);
   ASSERT_NE(describe(), before);
-  EXPECT_EQ(reader().ReadNote(follower::kTrustedBlocksNote), describe());
-  ASSERT_TRUE(reader().WriteNote(follower::kTrustedBlocksNote, "damaged"));
-  EXPECT_EQ(follower::ReadTrustedHeight(reader()), 6U);
-  ASSERT_TRUE(peer().disk().Remove(std::string("chains/mychannel/") + follower::kTrustedBlocksNote));
-  EXPECT_EQ(follower::ReadTrustedHeight(reader()), 0U);
+  EXPECT_EQ(reader().ReadNote(committer::kTrustedBlocksNote), describe());
+  ASSERT_TRUE(reader().WriteNote(committer::kTrustedBlocksNote, "damaged"));
+  EXPECT_EQ(committer::ReadTrustedHeight(reader()), 6U);
+  ASSERT_TRUE(peer().disk().Remove(std::string("chains/mychannel/") + committer::kTrustedBlocksNote));
+  EXPECT_EQ(committer::ReadTrustedHeight(reader()), 0U);
 }
 
 TEST_F(DamagedLedger, FullFilesAreSealedAlsoAfterARepair) {
@@ -193,8 +193,8 @@ TEST_F(DamagedLedger, APausedScrubIsReportedOnlyUntilItContinues) {
   Start(1, {}, 3);
   // The scrub must write a second note beside this one.
   const base::Bytes block = reader().Read(3).value();
-  ASSERT_TRUE(reader().WriteNote(follower::kTrustedBlocksNote,
-                                 follower::DescribeTrustedBlocks(ledger::ParseBlock(block).value())));
+  ASSERT_TRUE(reader().WriteNote(committer::kTrustedBlocksNote,
+                                 committer::DescribeTrustedBlocks(ledger::ParseBlock(block).value())));
   peer().disk().SetReadOnly(true);
   network_->RunFor(90s);
   EXPECT_THAT(trouble(), ::testing::StartsWith("the scrub of the blocks is paused"));

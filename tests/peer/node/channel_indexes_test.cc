@@ -30,7 +30,7 @@ class ChannelIndexesTest : public ::testing::Test {
     packages_ = std::make_unique<chaincode::InstalledPackages>(
         world_.environment(), world_.disk, "packages",
         chaincode::InstalledPackages::List(world_.disk, "packages").value(), nullptr);
-    indexes_ = std::make_unique<ChannelIndexes>(world_.environment(), *packages_, *world_.follower, nullptr);
+    indexes_ = std::make_unique<ChannelIndexes>(world_.environment(), *packages_, *world_.committer, nullptr);
   }
 
   // Installs a package with an index on a field, and returns its id.
@@ -53,11 +53,11 @@ class ChannelIndexesTest : public ::testing::Test {
   }
 
   bool HasIndex(const std::string& field = "owner") const {
-    const auto state = world_.follower->blocks().Freeze().value();
-    return !!follower::IndexCursor::Open(*state, "assets", {.columns = {field}, .first = "", .end = "\xff"}).value();
+    const auto state = world_.committer->blocks().Freeze().value();
+    return !!committer::IndexCursor::Open(*state, "assets", {.columns = {field}, .first = "", .end = "\xff"}).value();
   }
 
-  follower::testing::FollowerWorld world_{"policies"};
+  committer::testing::CommitterWorld world_{"policies"};
   std::unique_ptr<chaincode::InstalledPackages> packages_;
   std::unique_ptr<ChannelIndexes> indexes_;
 };

@@ -64,7 +64,7 @@ TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
   EXPECT_EQ(config.emitter.max_burst_latency, 9s);
   EXPECT_EQ(config.router.fan_out, 7u);
 
-  for (const gossip::PullConfig& pull : {config.identity_exchange.pull, config.channel.pull}) {
+  for (const spreading::PullConfig& pull : {config.identity_exchange.pull, config.channel.pull}) {
     EXPECT_EQ(pull.pull_interval, 11s);
     EXPECT_EQ(pull.peers, 12u);
     EXPECT_EQ(pull.digest_wait, 13s);

@@ -1,4 +1,4 @@
-// A channel's view that keeps up with a follower, as in a node::Channel.
+// A channel's view that keeps up with a committer, as in a node::Channel.
 #pragma once
 
 #include <optional>
@@ -8,14 +8,14 @@
 
 namespace grapevine::node {
 
-class FollowingView final : public follower::ChannelView {
+class FollowingView final : public committer::ChannelView {
  public:
-  // `follower` is borrowed and must outlive it.
-  explicit FollowingView(follower::Follower& follower,
-                         std::optional<privatedata::CommittedReader> private_data = std::nullopt)
-      : ChannelView(follower.environment(), SourcesOf(follower, std::move(private_data))),
-        growth_(follower.OnGrowth([this, &follower] { MoveToShown(*this, follower); })) {
-    MoveToShown(*this, follower);
+  // `committer` is borrowed and must outlive it.
+  explicit FollowingView(committer::Committer& committer,
+                         std::optional<privatestore::CommittedReader> private_data = std::nullopt)
+      : ChannelView(committer.environment(), SourcesOf(committer, std::move(private_data))),
+        growth_(committer.OnGrowth([this, &committer] { MoveToShown(*this, committer); })) {
+    MoveToShown(*this, committer);
   }
 
  private:

@@ -33,8 +33,8 @@ class HeldPrivateBlocksTest : public ::testing::Test {
     const base::Handle commit = ledger_->Commit(base::Bytes(blocks_.genesis()), [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger_->height() == 1; }));
     crypto_.emplace(environment_, authority_, node_.identity());
-    follower_.emplace(environment_, *ledger_, state_, kChannel, follower::FollowerConfig());
-    EXPECT_TRUE(RunUntil([&] { return follower_->height() == 1; }));
+    committer_.emplace(environment_, *ledger_, state_, kChannel, committer::CommitterConfig());
+    EXPECT_TRUE(RunUntil([&] { return committer_->height() == 1; }));
     meaning_.Define(testing::kChaincode, 0, testing::ConfigsFor({testing::kOrg1}, testing::kCollection));
     const auto chain = [this] { return meaning_.View(meaning_.height()); };
     data_.emplace(environment_,
@@ -44,8 +44,8 @@ class HeldPrivateBlocksTest : public ::testing::Test {
                                                 .index = *private_data_,
                                                 .is_undefined = {},
                                                 .chain = chain},
-                  kChannel, privatedata::PrivateDataConfig{.pull_retry_threshold = 12s});
-    held_.emplace(environment_, *data_, *follower_, chain, HeldPrivateBlocksConfig{.max_wait = 5s});
+                  kChannel, privatestore::PrivateDataConfig{.pull_retry_threshold = 12s});
+    held_.emplace(environment_, *data_, *committer_, chain, HeldPrivateBlocksConfig{.max_wait = 5s});
     EXPECT_TRUE(RunUntil([&] { return data_->gathered_to() == 1; }));
   }
 
@@ -106,9 +106,9 @@ class HeldPrivateBlocksTest : public ::testing::Test {
   std::unique_ptr<base::KeyValueIndex> private_data_ = disk_.OpenIndex("private_data").value();
   std::unique_ptr<ledger::Ledger> ledger_ =
       ledger::Ledger::Open(environment_, disk_, *index_, {"chain", kChannel, {}, {}}).value();
-  privatedata::PlayedChain meaning_{blocks_.genesis()};
+  privatestore::PlayedChain meaning_{blocks_.genesis()};
   std::optional<simulation::SimulatedCrypto> crypto_;
-  std::optional<follower::Follower> follower_;
+  std::optional<committer::Committer> committer_;
   std::optional<privatedata::PrivateData> data_;
   std::optional<HeldPrivateBlocks> held_;
   std::optional<base::Result<Sets>> answer_;
@@ -127,7 +127,7 @@ TEST_F(HeldPrivateBlocksTest, WhatComesLateIsWaitedFor) {
 
   Read(1);  // now that it is here
   EXPECT_LT(Answer().first, 10ms);
-  Read(2);  // a block that is judged, and not looked at yet
+  Read(2);  // a block that is validated, and not looked at yet
   world_.scheduler().RunFor(1s);
   EXPECT_FALSE(answer_);
   Push("tx2");
@@ -157,7 +157,7 @@ TEST_F(HeldPrivateBlocksTest, OnlyMembersGetACollectionWithMemberOnlyRead) {
       testnet::IssueRevocationList(own.ca.issuer, {own.users[1].serial}, network_.config().not_before);
   const std::string block = blocks_.NextConfig(
       {{.group = {"Application", own.msp_id}, .key = "MSP", .value = testnet::MspValue(own, {list})}});
-  follower_->SetStoredConfig(msp::ChannelConfig::FromBlock(block).value());
+  committer_->SetStoredConfig(msp::ChannelConfig::FromBlock(block).value());
   EXPECT_EQ(read_as(own.users[1]), "");
   EXPECT_EQ(read_as(own.admin()), testing::PrivateSet("42"));
 }

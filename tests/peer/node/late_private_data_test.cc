@@ -123,7 +123,7 @@ TEST(LatePrivateData, ANewLedgerBecomesReadyAlthoughEachNewBlockLacksData) {
     node.Store(node.blocks.Invoke({invalid}));
     sibling.UpdateLedgerHeight(kChannel, node.height());
   }
-  EXPECT_TRUE(node.channel().private_data()->HasUnasked(node.channel().follower()->shown().height));
+  EXPECT_TRUE(node.channel().private_data()->HasUnasked(node.channel().committer()->shown().height));
   EXPECT_EQ(node.channel().serving().state, ServingState::kServing) << node.channel().serving().reason;
 }
 

@@ -37,7 +37,7 @@ class ListedNodeTest : public ::testing::Test {
     simulation::SimulatedDisk disk;
     std::unique_ptr<base::KeyValueIndex> index;
     std::unique_ptr<ledger::Ledger> ledger;
-    follower::testing::SimulatedStateFolder state{disk};
+    committer::testing::SimulatedStateFolder state{disk};
     std::unique_ptr<base::KeyValueIndex> side_index = disk.OpenIndex("side_index").value();
     std::unique_ptr<ledger::Ledger> side_ledger =
         ledger::Ledger::Open(host.environment(), disk, *side_index, {"side_chain", kChannel, {}, {}}).value();
@@ -59,7 +59,7 @@ class ListedNodeTest : public ::testing::Test {
     }
     ASSERT_TRUE(world_.scheduler().RunUntil([&] { return machine.ledger->height() == height; }, 1min));
   }
-  void Start(Machine& machine, const ListingConfig& listing, follower::StateFolder* state) {
+  void Start(Machine& machine, const ListingConfig& listing, committer::StateFolder* state) {
     NodeConfig config;
     config.gossip.membership.endpoint = machine.host.endpoint();
     config.listing = listing;
@@ -115,7 +115,7 @@ class ListedNodeTest : public ::testing::Test {
     return world_.scheduler().RunUntil([&] { return HeightSeen() == height; }, 2min);
   }
 
-  const validation::testing::GoldenFolder& golden_ = follower::testing::Golden("state");
+  const validation::testing::GoldenFolder& golden_ = committer::testing::Golden("state");
   simulation::World world_{1};
   simulation::Authority authority_{1};
   Machine own_{*this, "Org1MSP", "own"};
@@ -125,14 +125,14 @@ class ListedNodeTest : public ::testing::Test {
 TEST_F(ListedNodeTest, StaysListedAtItsValidatedHeightWhileItIsBehind) {
   StartBoth();
   EXPECT_FALSE(own_.node->gossip().Self().has_external_endpoint());
-  follower::Follower& follower = *own_.channels.Find(kChannel)->follower();
-  ASSERT_TRUE(world_.scheduler().RunUntil([&] { return follower.height() == 10; }, 1min));
+  committer::Committer& committer = *own_.channels.Find(kChannel)->committer();
+  ASSERT_TRUE(world_.scheduler().RunUntil([&] { return committer.height() == 10; }, 1min));
   Store(own_, 12);
   EXPECT_NE(own_.node->listing_obstacle(), "");
   ASSERT_TRUE(Sees(10));
   EXPECT_EQ(own_.node->listing_obstacle(), "");
   EXPECT_FALSE(Sees(0));
-  follower.HeightChanged();
+  committer.HeightChanged();
   EXPECT_TRUE(Sees(12));
 }
 
@@ -152,15 +152,15 @@ TEST_F(ListedNodeTest, AChannelThatDoesNotServeIsWithdrawnAlone) {
 TEST_F(ListedNodeTest, AWithdrawnPeerKeepsItsMembersAndReturns) {
   StartBoth();
   ASSERT_TRUE(Sees(10));
-  follower::Follower& follower = *own_.channels.Find(kChannel)->follower();
+  committer::Committer& committer = *own_.channels.Find(kChannel)->committer();
   const ServingStatus& serving = own_.channels.Find(kChannel)->serving();
   ASSERT_TRUE(world_.scheduler().RunUntil([&] { return serving.state == ServingState::kServing; }, 1min));
-  follower.SetDispute("others differ", 5);
+  committer.SetDispute("others differ", 5);
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 2s));
   EXPECT_THAT(own_.node->listing_obstacle(), HasSubstr("others differ"));
   EXPECT_EQ(GossipMembers(own_.node->gossip()).OfChannel(kChannel).at(0).chaincodes.at(0).name, "_lifecycle");
   EXPECT_FALSE(world_.scheduler().RunUntil([&] { return own_.node->gossip().PeersOfChannel(kChannel).empty(); }, 2min));
-  follower.SetDispute({});
+  committer.SetDispute({});
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 10; }, 2s));
 }
 
@@ -169,7 +169,7 @@ TEST_F(ListedNodeTest, APeerThatIsAlwaysListedIsNotWithdrawn) {
   Start(foreign_, {.endpoint = foreign_.host.endpoint(), .always = true}, nullptr);
   ASSERT_TRUE(Sees(10));
   Channel& joined = *own_.channels.Find(kChannel);
-  joined.follower()->SetDispute("others differ", 5);
+  joined.committer()->SetDispute("others differ", 5);
   EXPECT_FALSE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 10s));
   EXPECT_EQ(joined.serving().state, ServingState::kDisputed);
 }

@@ -41,7 +41,7 @@ class NodeTest : public ::testing::Test {
         simulation::NodePeerOptions options{.name = name, .organization = MspId(organization)};
         if (i > 0) options.bootstrap = {peers_[first]->endpoint()};
         options.gossip.channel.block_window = gossip_window;
-        options.channel.committer.window = window;
+        options.channel.appender.window = window;
         peers_.push_back(std::make_unique<NodePeer>(world_, authority_, options));
         NodePeer& peer = *peers_.back();
         peer.OnBlock([this](NodePeer& at, const std::string&, std::uint64_t number) {
@@ -343,9 +343,9 @@ TEST_F(NodeTest, AFullDiskStopsTheHeightUntilThereIsRoomAgain) {
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return peers_[1]->height(kChannel) == 6; }, 2s));
 }
 
-// Given a chain that is longer than what the committer takes at once, when a peer starts late, then it gets all of what
+// Given a chain that is longer than what the appender takes at once, when a peer starts late, then it gets all of what
 // the others hold, although the end of it came first.
-TEST_F(NodeTest, ALateStarterGetsMoreThanTheCommitterTakesAtOnce) {
+TEST_F(NodeTest, ALateStarterGetsMoreThanTheAppenderTakesAtOnce) {
   Build({3}, /*window=*/120, /*gossip_window=*/300);
   ASSERT_TRUE(AllSee(0, 3));
   peers_[2]->Stop();
@@ -399,12 +399,12 @@ TEST_F(NodeTest, DisplacedBlocksTakeNoRoom) {
   for (const char* text : {"forged", "another", "a third"}) {
     EXPECT_TRUE(Offer(0, 2, simulation::MakeBlock(authority_, mallory, kChannel, 2, "", {text})));
   }
-  ledger::BlockSink& committer = peers_[0]->Find(kChannel)->blocks();
-  committer.Offer(2, chain[2], ledger::BlockOrigin::kGossip, [](const auto&) {}).Detach();
+  ledger::BlockSink& appender = peers_[0]->Find(kChannel)->blocks();
+  appender.Offer(2, chain[2], ledger::BlockOrigin::kGossip, [](const auto&) {}).Detach();
   world_.scheduler().RunFor(1s);
   EXPECT_TRUE(Offer(0, 1, chain[1]));
   ASSERT_TRUE(AllReach(3, 1));
-  EXPECT_EQ(committer.pending_bytes(), 0U);
+  EXPECT_EQ(appender.pending_bytes(), 0U);
 }
 
 TEST_F(NodeTest, RefusedBlocksTakeNoRoom) {

@@ -92,7 +92,7 @@ class ReadyPeerTest : public ::testing::Test {
     const base::Handle commit = channels_.at(name).ledger->Commit(base::Bytes(block), [](const auto&) {});
     world_.scheduler().RunFor(100ms);
   }
-  follower::Follower& FollowerOf(const std::string& name) { return *peer_.channels().Find(name)->follower(); }
+  committer::Committer& CommitterOf(const std::string& name) { return *peer_.channels().Find(name)->committer(); }
   std::string StateOf(const std::string& name) { return NameOf(peer_.channels().Find(name)->serving().state); }
   bool IsReadyAfter(base::Duration time) {
     world_.scheduler().RunFor(time);
@@ -140,9 +140,9 @@ TEST_F(ReadyPeerTest, AStartWaitsForAllChannelsWithoutAFaultAndThenOneSuffices) 
   EXPECT_FALSE(IsReadyAfter(1s));
   EXPECT_TRUE(IsReadyAfter(1min));
   Join("d");
-  FollowerOf("a").SetDispute("others differ", 0);
+  CommitterOf("a").SetDispute("others differ", 0);
   EXPECT_TRUE(IsReadyAfter(1s));
-  FollowerOf("b").SetDispute("others differ", 0);
+  CommitterOf("b").SetDispute("others differ", 0);
   EXPECT_FALSE(IsReadyAfter(1s));
 }
 
@@ -189,7 +189,7 @@ TEST(StoppedValidation, OtherPeersAreToldTheStoredHeight) {
   channel::GossipService& sibling = node.AddPeer(node.own, node.own.nodes[1]).gossip.value();
   sibling.JoinChannel(kChannel, {.organizations = {"Org1MSP"}, .anchor_peers = {{node.host.endpoint(), "Org1MSP"}}});
   node.RunFor(15s);
-  ASSERT_EQ(node.channel().follower()->work_state(), follower::FollowerState::kStopped);
+  ASSERT_EQ(node.channel().committer()->work_state(), committer::CommitterState::kStopped);
   EXPECT_EQ(FindPeerHeights(sibling, kChannel).sibling, node.height());
 }
 
@@ -222,9 +222,9 @@ TEST_F(ReadyPeerTest, AChannelThatIsJoinedAgainRepeatsTheWaitsOfAStart) {
 
 TEST_F(ReadyPeerTest, LoadMakesNoPeerUnready) {
   ASSERT_TRUE(IsReadyAfter(1min));
-  FollowerOf("a").HoldAt(1);
+  CommitterOf("a").HoldAt(1);
   for (int i = 0; i < 25; ++i) Store("a", channels_.at("a").blocks.Next({.value_bytes = 1}));
-  FollowerOf("a").HeightChanged();
+  CommitterOf("a").HeightChanged();
   EXPECT_TRUE(IsReadyAfter(1min));
   EXPECT_TRUE(KeepsClient());
 }

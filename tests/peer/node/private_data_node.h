@@ -14,7 +14,7 @@ namespace grapevine::node {
 struct PrivateDataNode : ServingNode {
   explicit PrivateDataNode(std::string collection_name, base::Duration pull_retry_threshold = 60s)
       : ServingNode(pull_retry_threshold), collection(std::move(collection_name)) {}
-  PrivateDataNode(std::string collection_name, const privatedata::PrivateDataConfig& config)
+  PrivateDataNode(std::string collection_name, const privatestore::PrivateDataConfig& config)
       : ServingNode(config), collection(std::move(collection_name)) {}
 
   // Stores a block that writes values, and sets the policies of keys. Returns the push of its private data.

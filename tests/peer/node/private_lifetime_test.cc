@@ -43,7 +43,7 @@ TEST(PrivateLifetime, WritingTheSameValueAgainKeepsNoExpiredSet) {
   for (const bool arrives : {true, false}) {
     PrivateDataNode node("brief");
     node.Write({{"key", "secret"}});
-    const privatedata::SetPlace first{node.height() - 1, 0, testing::kChaincode, "brief"};
+    const privatestore::SetPlace first{node.height() - 1, 0, testing::kChaincode, "brief"};
     const auto again = node.Order({{"key", "secret"}});
     if (arrives) node.Push(again);
     node.AddBlocks(3);

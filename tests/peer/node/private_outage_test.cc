@@ -9,7 +9,7 @@ namespace {
 // With this margin, the peer waits for the values of the collection "brief" as for any others.
 struct OutageNode : PrivateDataNode {
   explicit OutageNode(const std::string& name,
-                      const privatedata::PrivateDataConfig& config = {.btl_pull_margin_blocks = 2})
+                      const privatestore::PrivateDataConfig& config = {.btl_pull_margin_blocks = 2})
       : PrivateDataNode(name, config) {}
 
   // Orders blocks that rewrite two keys, one each second, and returns their pushes.

@@ -45,7 +45,7 @@ TEST(WholeStates, TheWaitsOfManyBlocksOverlap) {
   node.RunFor(50s);
   EXPECT_EQ(node.Ask({"range", "read:key"}), "1 rows, old");
   node.RunFor(11s);
-  EXPECT_EQ(node.channel().follower()->shown_height(), node.height());
+  EXPECT_EQ(node.channel().committer()->shown_height(), node.height());
   EXPECT_EQ(node.Ask({"range", "read:key"}), "refused");
 }
 
@@ -74,12 +74,12 @@ TEST(WholeStates, NoBlockWaitsForPurgedInvalidOrForeignData) {
   EXPECT_EQ(node.Ask({"range"}), "0 rows");
   PrivateDataNode outsider("_implicit_org_Org2MSP");
   outsider.Order({{"foreign", "1"}});
-  EXPECT_EQ(outsider.channel().follower()->shown_height(), outsider.height());
+  EXPECT_EQ(outsider.channel().committer()->shown_height(), outsider.height());
 }
 
 TEST(WholeStates, ALostApprovalDelaysItsBlockForOneRound) {
   PrivateDataNode node(testing::kCollection);
-  const auto valid = [&] { return node.channel().follower()->status().codes.transactions["VALID"]; };
+  const auto valid = [&] { return node.channel().committer()->status().codes.transactions["VALID"]; };
   const std::uint64_t before = valid();
   node.Store(node.blocks.Invoke(
       {ServingNode::HashedWrites("_lifecycle", "_implicit_org_Org1MSP", {{.key = "key", .value = "lost"}})}));
@@ -213,13 +213,13 @@ TEST(WholeStates, ReadsGetTheOlderStateAfterRestartsAndRebuilds) {
   node.Write({{"a", "3"}});
   const auto expect_always = [&](const std::string& answer) {
     for (const std::string cause : {"restart", "rebuild", "restart", "both"}) {
-      if (cause != "restart") node.channel().follower()->Rebuild("a test");
+      if (cause != "restart") node.channel().committer()->Rebuild("a test");
       if (cause != "rebuild") node.Rejoin();
       if (cause == "rebuild") node.RunFor(1s);
       const auto call = node.Begin({"read:a", "read:b", "range"});
       node.RunFor(2s);
       EXPECT_EQ(node.ResultOf(call), answer) << cause;
-      EXPECT_EQ(node.channel().follower()->height(), node.height());
+      EXPECT_EQ(node.channel().committer()->height(), node.height());
     }
   };
   expect_always("1, 1, 2 rows");
@@ -256,7 +256,7 @@ TEST(WholeStates, NoListIsShortAfterARevocation) {
       DefineOtherCollections(node, testing::ConfigsFor({"Org1MSP", "Org2MSP"}, "a", 0, /*member_only_read=*/true));
     }
     node.RunFor(2s);
-    EXPECT_EQ(node.channel().follower()->shown().height, node.height());
+    EXPECT_EQ(node.channel().committer()->shown().height, node.height());
     const auto range = node.Begin({"range"});
     node.RunFor(20s);
     node.Push(late);

@@ -22,28 +22,28 @@ using ::testing::IsEmpty;
 
 constexpr std::uint64_t kSnapshotHeight = 4;
 
-// A ledger with its follower.
-struct JudgedLedger {
-  JudgedLedger(const base::Environment& environment, simulation::SimulatedDisk& on, const ledger::ChainStart& start,
-               std::optional<follower::SnapshotSource> beginning)
+// A ledger with its committer.
+struct ValidatedLedger {
+  ValidatedLedger(const base::Environment& environment, simulation::SimulatedDisk& on, const ledger::ChainStart& start,
+               std::optional<committer::SnapshotSource> beginning)
       : disk(on), ledger(ledger::Ledger::Open(environment, disk, *index, {"chain", "mychannel", {}, start}).value()) {
     folder.beginning = std::move(beginning);
-    follower =
-        std::make_unique<follower::Follower>(environment, *ledger, folder, "mychannel", follower::FollowerConfig());
+    committer =
+        std::make_unique<committer::Committer>(environment, *ledger, folder, "mychannel", committer::CommitterConfig());
   }
 
   void Commit(const std::string& block) {
     commits.push_back(ledger->Commit(base::Bytes(block), [this](const base::Result<void>& stored) {
       ASSERT_TRUE(stored) << stored.error().message;
-      follower->HeightChanged();
+      committer->HeightChanged();
     }));
   }
 
   simulation::SimulatedDisk& disk;
   std::unique_ptr<base::KeyValueIndex> index = disk.OpenIndex("index").value();
   std::unique_ptr<ledger::Ledger> ledger;
-  follower::testing::SimulatedStateFolder folder{disk};
-  std::unique_ptr<follower::Follower> follower;
+  committer::testing::SimulatedStateFolder folder{disk};
+  std::unique_ptr<committer::Committer> committer;
   std::vector<base::Handle> commits;
 };
 
@@ -51,32 +51,32 @@ class QuietSnapshotTest : public ::testing::Test {
  protected:
   QuietSnapshotTest() {
     world_.channels.Close("mychannel");  // It has a chain in memory.
-    JudgedLedger whole(world_.peer.environment(), elsewhere_, {}, {});
+    ValidatedLedger whole(world_.peer.environment(), elsewhere_, {}, {});
     for (std::uint64_t number = 0; number < kSnapshotHeight; ++number) {
       whole.Commit(world_.chain.block(number).ToString());
     }
-    EXPECT_TRUE(RunUntil([&] { return whole.follower->height() == kSnapshotHeight; }));
+    EXPECT_TRUE(RunUntil([&] { return whole.committer->height() == kSnapshotHeight; }));
     EXPECT_TRUE(elsewhere_.MakeFolder("snapshot"));
-    const auto info = follower::WriteSnapshot(elsewhere_, "snapshot", "mychannel", state::StateDatabase::kLevelDb,
-                                              whole.follower->blocks());
+    const auto info = committer::WriteSnapshot(elsewhere_, "snapshot", "mychannel", state::StateDatabase::kLevelDb,
+                                              whole.committer->blocks());
     EXPECT_TRUE(info) << info.error().message;
-    judged_ = std::make_unique<JudgedLedger>(
+    validated_ = std::make_unique<ValidatedLedger>(
         world_.peer.environment(), disk_,
         ledger::ChainStart{.first_block = kSnapshotHeight, .previous_hash = info->last_block_hash},
-        follower::SnapshotSource{.files = &elsewhere_, .folder = "snapshot"});
+        committer::SnapshotSource{.files = &elsewhere_, .folder = "snapshot"});
     members_.members.push_back({.organization = "Org1MSP",
                                 .identity = world_.local->serialized_identity,
                                 .endpoint = "peer:7051",
                                 .external_endpoint = "peer:7051",
                                 .height = kSnapshotHeight,
                                 .is_self = true});
-    EXPECT_TRUE(RunUntil([&] { return judged_->follower->height() == kSnapshotHeight; }));
-    world_.channels.Open("mychannel", view_.emplace(*judged_->follower));
+    EXPECT_TRUE(RunUntil([&] { return validated_->committer->height() == kSnapshotHeight; }));
+    world_.channels.Open("mychannel", view_.emplace(*validated_->committer));
   }
   ~QuietSnapshotTest() override { world_.channels.Close("mychannel"); }
 
   bool RunUntil(const std::function<bool()>& condition) { return world_.world.scheduler().RunUntil(condition, 1min); }
-  void AddBlock() { judged_->Commit(world_.blocks.Next()); }
+  void AddBlock() { validated_->Commit(world_.blocks.Next()); }
   discovery::QueryResult Discover(const std::function<void(discovery::Query&)>& choose) {
     discovery::Request request;
     request.mutable_authentication()->set_client_identity(world_.user.SerializedIdentity().ToString());
@@ -102,7 +102,7 @@ class QuietSnapshotTest : public ::testing::Test {
   services::QueryWorld world_;
   simulation::SimulatedDisk elsewhere_;  // of the peer that has made the snapshot
   simulation::SimulatedDisk disk_;
-  std::unique_ptr<JudgedLedger> judged_;
+  std::unique_ptr<ValidatedLedger> validated_;
   services::GivenMembers members_;
   std::optional<FollowingView> view_;
   services::Discovery discovery_{
@@ -141,7 +141,7 @@ TEST_F(QuietSnapshotTest, QueriesAreAnswered) {
               ::testing::HasSubstr("First available block = [4]"));
   EXPECT_EQ(world_.Result("_lifecycle", {"QueryChaincodeDefinitions", ""}), "");
   AddBlock();
-  EXPECT_TRUE(RunUntil([&] { return judged_->follower->height() == kSnapshotHeight + 1; }));
+  EXPECT_TRUE(RunUntil([&] { return validated_->committer->height() == kSnapshotHeight + 1; }));
   EXPECT_THAT(world_.Result("qscc", {"GetChainInfo", "mychannel"}), ::testing::StartsWith("\x08\x05"));
 }
 
@@ -167,7 +167,7 @@ TEST_F(QuietSnapshotTest, TheGatewayWaitsForACommit) {
                                   base::Bytes(signed_request.SerializeAsString()), 1);
   world_.Settle();
   EXPECT_FALSE(call.end()) << call.end()->message;
-  judged_->Commit(block);
+  validated_->Commit(block);
   EXPECT_TRUE(RunUntil([&] { return call.end().has_value(); }));
   EXPECT_EQ(call.Parsed<gateway::CommitStatusResponse>().block_number(), kSnapshotHeight);
 }
@@ -175,10 +175,10 @@ TEST_F(QuietSnapshotTest, TheGatewayWaitsForACommit) {
 TEST_F(QuietSnapshotTest, ItsOwnSnapshotIsTheSame) {
   EXPECT_TRUE(disk_.MakeFolder("again"));
   const auto again =
-      follower::WriteSnapshot(disk_, "again", "mychannel", state::StateDatabase::kLevelDb, judged_->follower->blocks());
+      committer::WriteSnapshot(disk_, "again", "mychannel", state::StateDatabase::kLevelDb, validated_->committer->blocks());
   ASSERT_TRUE(again) << again.error().message;
-  const follower::SnapshotSource first{.files = &elsewhere_, .folder = "snapshot"};
-  EXPECT_EQ(*again, follower::ReadSnapshotInfo(first).value());
+  const committer::SnapshotSource first{.files = &elsewhere_, .folder = "snapshot"};
+  EXPECT_EQ(*again, committer::ReadSnapshotInfo(first).value());
 }
 
 }  // namespace

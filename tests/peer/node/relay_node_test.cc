@@ -37,7 +37,7 @@ class RelayNodeTest : public ::testing::Test {
  protected:
   RelayNodeTest() {
     authority_.SetReaders("mychannel", {"Org1MSP"});
-    trusting_crypto_.judge_block = [](const base::Bytes&) { return base::Result<void>(); };
+    trusting_crypto_.validate_block = [](const base::Bytes&) { return base::Result<void>(); };
     orderer_ = std::make_unique<QuietOrderer>(orderer_host_);
     std::vector<base::Handle> commits;
     commits.push_back(ledger_->Commit(base::Bytes(blocks_.genesis()), [](const auto&) {}));

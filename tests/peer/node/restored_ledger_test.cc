@@ -14,7 +14,7 @@ struct RestoredNode : PrivateDataNode {
     Write({{.key = "key", .value = "secret"}});
     EXPECT_TRUE(ShowsSecret());
     orderers.addresses = {orderer_host.endpoint()};
-    WriteLedgerNote(follower::kNewLedgerNote, follower::kRestoredLedger);
+    WriteLedgerNote(committer::kNewLedgerNote, committer::kRestoredLedger);
     Rejoin();
     RunFor(1min);
   }
@@ -50,7 +50,7 @@ TEST(RestoredLedger, AnswersOnlyAtTheEndOfTheChain) {
 
 TEST(RestoredLedger, AnswersWithoutOrderersOnceItsNoteIsGone) {
   RestoredNode node;
-  node.WriteLedgerNote(follower::kNewLedgerNote, "");
+  node.WriteLedgerNote(committer::kNewLedgerNote, "");
   node.Rejoin();
   node.RunFor(1s);
   EXPECT_TRUE(node.ShowsSecret());

@@ -179,8 +179,8 @@ class ServingNode {
   };
 
   explicit ServingNode(base::Duration pull_retry_threshold = 60s)
-      : ServingNode(privatedata::PrivateDataConfig{.pull_retry_threshold = pull_retry_threshold}) {}
-  explicit ServingNode(const privatedata::PrivateDataConfig& private_data) {
+      : ServingNode(privatestore::PrivateDataConfig{.pull_retry_threshold = pull_retry_threshold}) {}
+  explicit ServingNode(const privatestore::PrivateDataConfig& private_data) {
     const base::Handle genesis = ledger_->Commit(base::Bytes(blocks.genesis()), [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger_->height() == 1; }));
     node_config_.gossip.membership.endpoint = host.endpoint();
@@ -205,10 +205,10 @@ class ServingNode {
   bool RunUntil(const std::function<bool()>& reached) { return world.scheduler().RunUntil(reached, 2min); }
   void RunFor(base::Duration duration) { world.scheduler().RunFor(duration); }
 
-  void HoldValidation() { channel().follower()->HoldAt(channel().follower()->reach()); }
+  void HoldValidation() { channel().committer()->HoldAt(channel().committer()->reach()); }
   void ReleaseValidation() {
-    channel().follower()->HoldAt(UINT64_MAX);
-    EXPECT_TRUE(RunUntil([&] { return channel().follower()->height() == height(); }));
+    channel().committer()->HoldAt(UINT64_MAX);
+    EXPECT_TRUE(RunUntil([&] { return channel().committer()->height() == height(); }));
   }
   // Leaves the channel and joins it again. With `rebuilds_to`, the state is removed and validated up to that height.
   void Rejoin(std::optional<std::uint64_t> rebuilds_to = std::nullopt) {
@@ -218,8 +218,8 @@ class ServingNode {
       EXPECT_TRUE(state_.Remove());
     }
     Join();
-    channel().follower()->HoldAt(rebuilds_to.value_or(UINT64_MAX));
-    EXPECT_TRUE(RunUntil([&] { return channel().follower()->height() == rebuilds_to.value_or(height()); }));
+    channel().committer()->HoldAt(rebuilds_to.value_or(UINT64_MAX));
+    EXPECT_TRUE(RunUntil([&] { return channel().committer()->height() == rebuilds_to.value_or(height()); }));
   }
   // Replaces the node while its clients stay connected and its chaincodes run, as for a renewed identity.
   void ReplaceNode() {

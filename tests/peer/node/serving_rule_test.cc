@@ -21,12 +21,12 @@ class ServingRuleTest : public ::testing::Test {
     for (; time > 0s; time -= 1s) {
       world_.scheduler().RunFor(1s);
       step();
-      heights_.Update(facts_.stored, facts_.progress.judged, peers_);
+      heights_.Update(facts_.stored, facts_.progress.validated, peers_);
       status_ = rule_.Update(executor_.Now(), facts_);
     }
     return NameOf(status_.state);
   }
-  void Reach(std::uint64_t height) { facts_.stored = facts_.progress.judged = height; }
+  void Reach(std::uint64_t height) { facts_.stored = facts_.progress.validated = height; }
   base::Handle Ask(std::function<void(base::Result<std::uint64_t>)> done) {
     ++queries_;
     return executor_.After(10ms, [this, done = std::move(done)] { done(chain_); });
@@ -40,7 +40,7 @@ class ServingRuleTest : public ::testing::Test {
   PeerHeights peers_;
   ChainHeights heights_{executor_, [this](auto done) { return Ask(std::move(done)); }};
   ServingRule rule_{{}, heights_, executor_.Now()};
-  ServingFacts facts_{.progress = {.judged = 100}, .stored = 100, .is_new_ledger = true};
+  ServingFacts facts_{.progress = {.validated = 100}, .stored = 100, .is_new_ledger = true};
   ServingStatus status_;
 };
 

@@ -28,7 +28,7 @@ class GivenFolder final : public SnapshotFolder {
     return {};
   }
   bool Has(const std::string& /*channel*/, std::uint64_t block) override { return made.contains(block); }
-  base::Result<void> Make(const std::string& /*channel*/, const follower::JudgedBlocks& blocks) override {
+  base::Result<void> Make(const std::string& /*channel*/, const committer::ValidatedBlocks& blocks) override {
     if (is_full) return base::Fail(base::ErrorCode::kIo, "the disk is full");
     const auto savepoint = blocks.state()->ReadSavepoint();
     EXPECT_EQ((*savepoint)->block + 1, blocks.height());
@@ -48,7 +48,7 @@ class SnapshotQueueTest : public ::testing::Test {
   void Start() {
     queue_.reset();
     ASSERT_TRUE(world_.Start());
-    queue_ = std::make_unique<SnapshotQueue>(world_.environment(), folder_, "mychannel", *world_.follower);
+    queue_ = std::make_unique<SnapshotQueue>(world_.environment(), folder_, "mychannel", *world_.committer);
     world_.Run();
   }
   void TearDown() override { queue_.reset(); }
@@ -69,7 +69,7 @@ class SnapshotQueueTest : public ::testing::Test {
     return text;
   }
 
-  follower::testing::FollowerWorld world_{"state"};
+  committer::testing::CommitterWorld world_{"state"};
   GivenFolder folder_;
   std::unique_ptr<SnapshotQueue> queue_;
 };
@@ -82,7 +82,7 @@ TEST_F(SnapshotQueueTest, EachIsOfTheMomentAfterItsBlockHoweverManyComeTogether)
   EXPECT_THAT(queue_->Pending(), ElementsAre(5, 9));
   EXPECT_THAT(folder_.requests, ElementsAre(5, 9));
   Commit(20);
-  EXPECT_EQ(world_.follower->height(), 23U);
+  EXPECT_EQ(world_.committer->height(), 23U);
   EXPECT_THAT(folder_.made, ElementsAre(5, 9));
   EXPECT_THAT(folder_.requests, IsEmpty());
   EXPECT_THAT(queue_->Pending(), IsEmpty());
@@ -113,7 +113,7 @@ TEST_F(SnapshotQueueTest, WhatCannotBeMadeIsRefusedInFabricsWords) {
   EXPECT_EQ(Submit(8), "the disk is full");
   EXPECT_THAT(queue_->Pending(), IsEmpty());
   Commit(10);
-  EXPECT_EQ(world_.follower->height(), 14U) << "nothing holds it up";
+  EXPECT_EQ(world_.committer->height(), 14U) << "nothing holds it up";
 }
 
 TEST_F(SnapshotQueueTest, RequestsSurviveARestart) {
@@ -146,7 +146,7 @@ TEST_F(SnapshotQueueTest, OneThatCannotBeWrittenHoldsNobodyUp) {
   EXPECT_THAT(queue_->Pending(), ElementsAre(9));
   folder_.is_full = false;
   Commit(5);
-  EXPECT_EQ(world_.follower->height(), 13U);
+  EXPECT_EQ(world_.committer->height(), 13U);
   EXPECT_THAT(folder_.made, ElementsAre(9));
   EXPECT_THAT(folder_.requests, IsEmpty());
 }
@@ -158,7 +158,7 @@ TEST_F(SnapshotQueueTest, NothingWaitsForAChannelThatWasRemoved) {
   EXPECT_EQ(Submit(5), "");
   queue_.reset();
   Commit(10);
-  EXPECT_EQ(world_.follower->height(), 13U);
+  EXPECT_EQ(world_.committer->height(), 13U);
   EXPECT_THAT(folder_.made, IsEmpty());
   EXPECT_THAT(folder_.requests, ElementsAre(5));
 }
@@ -170,7 +170,7 @@ TEST_F(SnapshotQueueTest, TwoBlocksInARowEachGetTheirSnapshot) {
   EXPECT_EQ(Submit(6), "");
   Commit(10);
   EXPECT_THAT(folder_.made, ElementsAre(5, 6));
-  EXPECT_EQ(world_.follower->height(), 13U);
+  EXPECT_EQ(world_.committer->height(), 13U);
 }
 
 TEST_F(SnapshotQueueTest, ARequestThatIsRefusedIsNotWrittenByTheNext) {

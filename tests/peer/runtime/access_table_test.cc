@@ -56,7 +56,7 @@ class AccessTableTest : public ::testing::Test {
     world_.Offer(*peer_, 1, block);
     world_.Offer(*peer_, 2,
                  world_.blocks.NextConfig({{{"Application", own_.msp_id}, "MSP", testnet::MspValue(own_, {list})}}));
-    ASSERT_TRUE(world_.AdvanceUntil([&] { return peer_->FindChannel("mychannel")->follower()->height() == 3; }));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return peer_->FindChannel("mychannel")->committer()->height() == 3; }));
     auto identity = rpc::TlsIdentity::FromPem(client_.tls_certificate, client_.tls_key.PrivatePem()).value();
     auto trust = rpc::TlsTrust::FromPem({own_.tls_ca.certificate}).value();
     rpc::ClientOptions client;

@@ -35,16 +35,16 @@ class ApplicationsTest : public ::testing::Test {
     transport_ = std::make_unique<rpc::GrpcTransport>(world_.manual_time, world_.workers, client);
   }
 
-  // In the channel, with its first block judged.
+  // In the channel, with its first block validated.
   std::unique_ptr<RealPeer> StartInChannel() { return StartInChannel(world_.Options(0, 0, "first")); }
   std::unique_ptr<RealPeer> StartInChannel(RealPeerOptions options) {
     auto peer = world_.Start(std::move(options));
     EXPECT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
-    EXPECT_TRUE(Judges(*peer, 1));
+    EXPECT_TRUE(Validates(*peer, 1));
     return peer;
   }
-  bool Judges(RealPeer& peer, std::uint64_t height) {
-    return world_.AdvanceUntil([&] { return peer.FindChannel("mychannel")->follower()->height() >= height; });
+  bool Validates(RealPeer& peer, std::uint64_t height) {
+    return world_.AdvanceUntil([&] { return peer.FindChannel("mychannel")->committer()->height() >= height; });
   }
   void Dial(const RealPeer& peer) {
     connection_.reset();
@@ -107,7 +107,7 @@ class ApplicationsTest : public ::testing::Test {
   std::unique_ptr<base::Connection> connection_;
 };
 
-TEST_F(ApplicationsTest, HearAtOnceAndOfEachBlockThatIsJudged) {
+TEST_F(ApplicationsTest, HearAtOnceAndOfEachBlockThatIsValidated) {
   const auto peer = StartInChannel();
   Dial(*peer);
   const auto listener = Listen(From(Newest(), Specified(1)));
@@ -120,11 +120,11 @@ TEST_F(ApplicationsTest, HearAtOnceAndOfEachBlockThatIsJudged) {
   EXPECT_STREQ(validation::CodeName(block.filtered_transactions(0).tx_validation_code()), "INVALID_CHAINCODE");
 }
 
-// Nothing has to be judged for that.
+// Nothing has to be validated for that.
 TEST_F(ApplicationsTest, HearAfterARestart) {
   StartInChannel().reset();
   const auto peer = world_.Start(world_.Options(0, 0, "first"));
-  ASSERT_TRUE(Judges(*peer, 1));
+  ASSERT_TRUE(Validates(*peer, 1));
   Dial(*peer);
   const auto listener = Listen(From(Newest(), Specified(0)));
   ASSERT_TRUE(Hears(*listener, 2));
@@ -141,7 +141,7 @@ TEST_F(ApplicationsTest, HearThatTheChannelIsLeftAndThatThePeerStops) {
   EXPECT_EQ(left->heard()[1], "NOT_FOUND");
 
   ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
-  ASSERT_TRUE(Judges(*peer, 1));
+  ASSERT_TRUE(Validates(*peer, 1));
   const auto stopped = Listen(From(Newest(), Specified(1000)));
   ASSERT_TRUE(Hears(*stopped, 1));
   bool is_stopped = false;
@@ -165,7 +165,7 @@ TEST_F(ApplicationsTest, AreAnsweredByAPeerWithoutChannels) {
   constexpr const char* kRefused = "request unauthorized";
   EXPECT_THAT(answer(), HasSubstr(kRefused));
   ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
-  ASSERT_TRUE(Judges(*peer, 1));
+  ASSERT_TRUE(Validates(*peer, 1));
   EXPECT_THAT(answer(), HasSubstr(kRefused));
   ASSERT_TRUE(peer->LeaveChannel("mychannel"));
   EXPECT_THAT(answer(), HasSubstr(kRefused));
@@ -263,7 +263,7 @@ TEST_F(ApplicationsTest, GetTheLimitsAndTimesOfTheConfiguration) {
   EXPECT_EQ(keepalive, std::chrono::seconds(7));
 }
 
-TEST_F(ApplicationsTest, TurnElsewhereWhereNothingIsJudged) {
+TEST_F(ApplicationsTest, TurnElsewhereWhereNothingIsValidated) {
   auto options = world_.Options(0, 0, "first");
   options.configuration.validation.enabled = false;
   const auto peer = world_.Start(std::move(options));

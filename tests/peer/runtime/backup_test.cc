@@ -42,12 +42,12 @@ class BackupTest : public FabricImportWorld {
 
   // These return the error's message, or an empty text.
   std::string BackUp() {
-    auto made = MakeBackup(files_, order_);
+    auto made = datafolder::MakeBackup(files_, order_);
     if (made) report_ = *made;
     return made ? "" : made.error().message;
   }
   std::string Verify() {
-    const auto verified = VerifyBackup(files_, target_, order_.progress);
+    const auto verified = datafolder::VerifyBackup(files_, target_, order_.progress);
     return verified ? "" : verified.error().message;
   }
   void ExpectRefusal(const std::string& reason) {
@@ -67,7 +67,7 @@ class BackupTest : public FabricImportWorld {
     fs::remove_all(to);
     fs::copy(from, to, fs::copy_options::recursive);
   }
-  std::unique_ptr<DataFolder> Open(const fs::path& folder) { return DataFolder::Open(world_.files, folder).value(); }
+  std::unique_ptr<datafolder::DataFolder> Open(const fs::path& folder) { return datafolder::DataFolder::Open(world_.files, folder).value(); }
   // Returns the height and the value of the key `a` that a start on a copy of the backup finds.
   std::string Restored() {
     Replace(spare_, target_);
@@ -81,9 +81,9 @@ class BackupTest : public FabricImportWorld {
     ASSERT_TRUE(data->private_data().Compact("a", "z"));
   }
   // Changes the channel's private data, and sets the height up to which the store has processed the blocks.
-  void ChangeStore(std::uint64_t height, const std::function<bool(privatedata::CommittedStore&)>& change) {
+  void ChangeStore(std::uint64_t height, const std::function<bool(privatestore::CommittedStore&)>& change) {
     const auto data = Open(to_);
-    privatedata::CommittedStore store(data->private_data(), "mychannel");
+    privatestore::CommittedStore store(data->private_data(), "mychannel");
     ASSERT_TRUE(store.Load() && change(store) && store.WriteProgress({.next = height}) && store.Sync());
   }
   // Changes one record, and no counter.
@@ -107,10 +107,10 @@ class BackupTest : public FabricImportWorld {
   const ThrowawayData no_syncs_;
   const fs::path target_ = world_.folder / "backup";
   const fs::path spare_ = world_.folder / "spare";
-  const fs::path ledger_ = ChainsFolder(to_) + "/mychannel";
+  const fs::path ledger_ = datafolder::ChainsFolder(to_) + "/mychannel";
   const fs::path store_ = to_ / "grapevine/private_data";
-  BackupOrder order_{.peer = "peer0", .data_folder = to_, .target = target_};
-  BackupReport report_;
+  datafolder::BackupOrder order_{.peer = "peer0", .data_folder = to_, .target = target_};
+  datafolder::BackupReport report_;
 };
 
 TEST_F(BackupTest, RestoresBlocksPrivateDataPackagesAndTrust) {
@@ -171,13 +171,13 @@ TEST_F(BackupTest, RestoresPackagesAfterTheSharingHasEnded) {
   test::FlipBitAt(spare_ / "grapevine-node/grapevine/backup", 20);
   test::UnreadableFiles unreadable(files_);
   unreadable.fails = [](const std::string& path) { return path.ends_with("grapevine/backup"); };
-  EXPECT_FALSE(DataFolder::Open(unreadable, target_ / "grapevine-node"));
+  EXPECT_FALSE(datafolder::DataFolder::Open(unreadable, target_ / "grapevine-node"));
   for (const fs::path& root : {target_, spare_}) {
     Open(root / "grapevine-node");
     EXPECT_TRUE(FilesIn(root / "grapevine-node/lifecycle") == FilesIn(to_ / "lifecycle")) << root;
   }
   fs::remove(spare_ / "grapevine-node/lifecycle");  // A volume without links leaves this state.
-  EXPECT_EQ(ChaincodeFolder(spare_ / "grapevine-node", "", "lifecycle"), spare_ / "lifecycle");
+  EXPECT_EQ(datafolder::ChaincodeFolder(spare_ / "grapevine-node", "", "lifecycle"), spare_ / "lifecycle");
 }
 
 TEST_F(BackupTest, AKillAtAnyStepLeavesTheOldBackupOrTheNew) {
@@ -197,14 +197,14 @@ TEST_F(BackupTest, AKillAtAnyStepLeavesTheOldBackupOrTheNew) {
     ASSERT_EQ(changes % 2 == 0 ? BackUp() : Verify(), "") << changes;
   }
   EXPECT_THAT(outcomes, ::testing::ElementsAre("3 none", "8 new"));
-  EXPECT_TRUE(FilesIn(ChainsFolder(target_)) == FilesIn(ChainsFolder(to_)));
+  EXPECT_TRUE(FilesIn(datafolder::ChainsFolder(target_)) == FilesIn(datafolder::ChainsFolder(to_)));
 }
 
 TEST_F(BackupTest, AFullTargetLosesNothing) {
   files_.full_at = "blockfile_000002";
   EXPECT_THAT(BackUp(), HasSubstr("Make room"));
   EXPECT_THAT(Verify(), HasSubstr("no finished backup"));
-  EXPECT_FALSE(DataFolder::Open(files_, target_));
+  EXPECT_FALSE(datafolder::DataFolder::Open(files_, target_));
   BackUpThreeBlocks();
   ExpectRefusal("Make room");
 }
@@ -296,8 +296,8 @@ TEST_F(BackupTest, RefusesAPeerThatHasLostPrivateData) {
 TEST_F(BackupTest, AnExpiredSetIsNoLossWhileTheStateIsRebuilt) {
   const auto reach = [&](std::uint64_t height, bool has_set, std::uint64_t lost_to = 0) {
     const auto data = Open(to_);
-    privatedata::CommittedStore store(data->private_data(), "mychannel");
-    const privatedata::SetFacts facts{.key_hashes = std::string(32, 'h'), .expires_with = 7};
+    privatestore::CommittedStore store(data->private_data(), "mychannel");
+    const privatestore::SetFacts facts{.key_hashes = std::string(32, 'h'), .expires_with = 7};
     ASSERT_TRUE(store.Load());
     ASSERT_TRUE(has_set ? store.Hold({1, 0, "cc", "brief"}, testing::PrivateSet("value"), facts, false).has_value()
                         : store.Expire(7, 1).has_value());
@@ -321,14 +321,14 @@ TEST_F(BackupTest, KeepsTheUncommittedCopyOfASetThatThePeerHasLost) {
   ASSERT_TRUE(NodeHolds(0));
   auto data = Open(to_);
   const auto [place, record] =
-      privatedata::CommittedReader(data->private_data(), "mychannel").ListMissing({}, kImportedSets).value().back();
-  const auto rwset = privatedata::CommittedReader(Open(spare_)->private_data(), "mychannel").Read(place).value();
-  const privatedata::PushedSet set{
+      privatestore::CommittedReader(data->private_data(), "mychannel").ListMissing({}, kImportedSets).value().back();
+  const auto rwset = privatestore::CommittedReader(Open(spare_)->private_data(), "mychannel").Read(place).value();
+  const privatestore::PushedSet set{
       .name = {record.tx_id, place.chaincode, place.collection},
       .rwset = base::Bytes(rwset.value()),
       .collection_configs = base::Bytes(testing::ConfigsFor({"Org1MSP"}, place.collection)),
       .sender = wire::PkiId::From(std::string(32, 'n')).value()};
-  ASSERT_TRUE(privatedata::TransientStore(data->private_data(), "mychannel", {}).Add({&set, 1}).front());
+  ASSERT_TRUE(privatestore::TransientStore(data->private_data(), "mychannel", {}).Add({&set, 1}).front());
   ASSERT_EQ(BackUp(), "");
   ASSERT_EQ(BackUp(), "");
   data.reset();
@@ -338,10 +338,10 @@ TEST_F(BackupTest, KeepsTheUncommittedCopyOfASetThatThePeerHasLost) {
 }
 
 TEST_F(BackupTest, ComparesEachValueWhateverTheCountersSay) {
-  const privatedata::SetPlace place{1, 0, "cc", "prices"};
+  const privatestore::SetPlace place{1, 0, "cc", "prices"};
   const std::string both = testing::WriteSet({{"car", "1"}, {"boat", "2"}});
-  const std::string held = privatedata::kHeldKind + privatedata::PlaceKey(place);
-  const std::string unproved = 'a' + privatedata::PlaceKey(place) + crypto::Sha256(both).ToString();
+  const std::string held = privatestore::kHeldKind + privatestore::PlaceKey(place);
+  const std::string unproved = 'a' + privatestore::PlaceKey(place) + crypto::Sha256(both).ToString();
   ChangeStore(8, [&](auto& store) { return store.Hold(place, both, {}, false).has_value(); });
   ASSERT_EQ(BackUp(), "");
   SetRecord(held, std::nullopt);
@@ -367,7 +367,7 @@ TEST_F(BackupTest, NoticesADeletionInTheLogThatItContinues) {
   ASSERT_TRUE(data->private_data().Write({{{"a", "value"}}}, true));
   ASSERT_EQ(BackUp(), "");
   const std::string prefix = std::string("mychannel") + '\0';
-  ASSERT_TRUE(privatedata::WalkKeys(data->private_data(), prefix, [&](base::ByteView rest) {
+  ASSERT_TRUE(privatestore::WalkKeys(data->private_data(), prefix, [&](base::ByteView rest) {
     return data->private_data().Write({{{prefix + std::string(rest), std::nullopt}}}, false);
   }));
   ExpectRefusal("the backup has private data of collection");
@@ -375,15 +375,15 @@ TEST_F(BackupTest, NoticesADeletionInTheLogThatItContinues) {
 
 TEST_F(BackupTest, KeepsARenewedValueThatThePeerHasLost) {
   const std::string key_hash = crypto::Sha256("key").ToString();
-  const privatedata::SetPlace place{1, 0, "cc", "brief"};
-  const std::string held = privatedata::kHeldKind + privatedata::PlaceKey(place);
+  const privatestore::SetPlace place{1, 0, "cc", "brief"};
+  const std::string held = privatestore::kHeldKind + privatestore::PlaceKey(place);
   const std::string policy = wire::FieldWriter().Bytes(4, wire::FieldWriter().Bytes(1, "key").Take()).Take();
   ChangeStore(
       2, [&](auto& store) { return store.Hold(place, testing::PrivateSet("v"), {key_hash, 4}, false).has_value(); });
   ASSERT_EQ(BackUp(), "");
   ChangeStore(5, [&](auto& store) {
     return store.Hold({3, 0, "cc", "brief"}, policy, {key_hash, 6}, false) &&
-           store.Expire(4, 9, [&](const auto&, auto) { return privatedata::SetFacts{key_hash, 6}; });
+           store.Expire(4, 9, [&](const auto&, auto) { return privatestore::SetFacts{key_hash, 6}; });
   });
   SetRecord(held, std::nullopt);
   std::ofstream(to_ / "grapevine/restored") << "from another backup";
@@ -400,7 +400,7 @@ TEST_F(BackupTest, KeepsARenewedValueThatThePeerHasLost) {
 TEST_F(BackupTest, AnUncommittedSetLeavesOnlyIfThePeerHasDiscardedIt) {
   ASSERT_EQ(BackUp(), "");
   Replace(spare_, target_);
-  for (const std::string id : {"1", "2"}) SetRecord(privatedata::kContentKind + id, testing::PrivateSet(id));
+  for (const std::string id : {"1", "2"}) SetRecord(privatestore::kContentKind + id, testing::PrivateSet(id));
   ASSERT_EQ(BackUp(), "");
   fs::resize_file(test::LargestFileWith(store_, ".log"), 0);
   WriteTable("after the damage");
@@ -409,8 +409,8 @@ TEST_F(BackupTest, AnUncommittedSetLeavesOnlyIfThePeerHasDiscardedIt) {
   Open(to_);
   ExpectRefusal("the backup has 2 uncommitted");
   Replace(to_, target_);
-  for (const std::string id : {"1", "2"}) SetRecord(privatedata::kContentKind + id, std::nullopt);
-  SetRecord(privatedata::kHeldKind + privatedata::PlaceKey({7, 0, "cc", "prices"}), testing::PrivateSet("1"));
+  for (const std::string id : {"1", "2"}) SetRecord(privatestore::kContentKind + id, std::nullopt);
+  SetRecord(privatestore::kHeldKind + privatestore::PlaceKey({7, 0, "cc", "prices"}), testing::PrivateSet("1"));
   EXPECT_EQ(BackUp(), "");
   EXPECT_THAT(report_.warnings, ::testing::ElementsAre(HasSubstr("has discarded 1 uncommitted")));
 }
@@ -431,13 +431,13 @@ TEST_F(BackupTest, ARestoredPeerIsNotReadyWithoutTheChainsEnd) {
   };
   order_.data_folder = world_.folder / "ready";
   ASSERT_FALSE(becomes_ready());
-  std::ofstream(ChainsFolder(order_.data_folder) + "/mychannel/grapevine_new") << "0";
+  std::ofstream(datafolder::ChainsFolder(order_.data_folder) + "/mychannel/grapevine_new") << "0";
   ASSERT_TRUE(becomes_ready());
   ASSERT_EQ(BackUp(), "");
   Replace(order_.data_folder, target_);
   EXPECT_FALSE(becomes_ready());
   CopyOver(order_.data_folder, target_);
-  EXPECT_FALSE(DataFolder::Open(files_, order_.data_folder)) << "also without private data";
+  EXPECT_FALSE(datafolder::DataFolder::Open(files_, order_.data_folder)) << "also without private data";
 }
 
 TEST_F(BackupTest, ARestoreGoesOnAfterAKillAtAnyStep) {
@@ -447,8 +447,8 @@ TEST_F(BackupTest, ARestoreGoesOnAfterAKillAtAnyStep) {
   for (std::size_t changes = 0; !has_finished; ++changes) {
     Replace(to_, target_);
     files_.changes_left = changes;
-    has_finished = DataFolder::Open(files_, to_).has_value();
-    ASSERT_TRUE(DataFolder::Open(world_.files, to_)) << changes;
+    has_finished = datafolder::DataFolder::Open(files_, to_).has_value();
+    ASSERT_TRUE(datafolder::DataFolder::Open(world_.files, to_)) << changes;
     EXPECT_EQ(WholeFile(ledger_ / "grapevine_new"), "2") << changes;
   }
 }
@@ -461,8 +461,8 @@ TEST_F(BackupTest, ABackupThatWasCopiedOverTheFolderIsRefusedAndLosesNothing) {
   const auto mixed = FilesIn(to_);
   ExpectRefusal("a backup was copied over");
   EXPECT_THAT(ErrorOfImport(), HasSubstr("a backup was copied over"));
-  EXPECT_TRUE(CheckDataFolder(to_).obstacle);
-  EXPECT_FALSE(DataFolder::Open(files_, to_));
+  EXPECT_TRUE(datafolder::CheckDataFolder(to_).obstacle);
+  EXPECT_FALSE(datafolder::DataFolder::Open(files_, to_));
   EXPECT_TRUE(FilesIn(to_) == mixed);
   fs::remove(to_ / "grapevine/backup");
   EXPECT_EQ(Open(to_)->private_data().Get("a").value(), "newer");
@@ -504,7 +504,7 @@ TEST_F(BackupTest, FollowsARollbackOrAnUnjoinOnlyOnRequest) {
   ExpectRefusal("the backup has block 7 of channel mychannel");
   order_.accepts_loss = true;
   ASSERT_EQ(BackUp(), "");
-  EXPECT_TRUE(FilesIn(ChainsFolder(target_)) == FilesIn(ChainsFolder(to_)));
+  EXPECT_TRUE(FilesIn(datafolder::ChainsFolder(target_)) == FilesIn(datafolder::ChainsFolder(to_)));
   ASSERT_TRUE(Open(to_)->Remove("mychannel"));
   order_.accepts_loss = false;
   ExpectRefusal("the backup has channel mychannel");
@@ -529,7 +529,7 @@ TEST_F(BackupTest, RefusesAnyFolderButThisPeersBackup) {
   }
   order_.progress = [&](const std::string&, std::uint64_t) {
     EXPECT_THAT(BackUp(), HasSubstr("in use by another backup"));
-    EXPECT_FALSE(DataFolder::Open(files_, target_));
+    EXPECT_FALSE(datafolder::DataFolder::Open(files_, target_));
   };
   ASSERT_EQ(BackUp(), "");
   order_.peer = "peer1";

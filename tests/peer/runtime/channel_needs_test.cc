@@ -29,7 +29,7 @@ class ChannelNeedsTest : public FabricImportWorld {
  protected:
   ChannelNeedsTest() {
     configuration_.shared_folder = from_;
-    configuration_.data_folder = OwnPartOf(from_);
+    configuration_.data_folder = datafolder::OwnPartOf(from_);
     configuration_.organization = "Org1MSP";
   }
 
@@ -92,7 +92,7 @@ TEST_F(ChannelNeedsTest, AnUnknownIdemixKeyIsNamedInAChainOfAnySizeUntilItIsTake
   configuration_.validation.enabled = false;
   EXPECT_THAT(Check(), IsEmpty());
   configuration_.validation.enabled = true;
-  std::filesystem::create_directories(ChainsFolder(configuration_.data_folder) + "/mychannel");
+  std::filesystem::create_directories(datafolder::ChainsFolder(configuration_.data_folder) + "/mychannel");
   EXPECT_THAT(Check(), IsEmpty());
 }
 
@@ -119,7 +119,7 @@ TEST_F(ChannelNeedsTest, TheCheckAndThePreparationFindADeclaredPackageThatIsNotA
   EXPECT_THAT(Check(), IsEmpty());  // The approved package is installed too.
   std::filesystem::remove_all(from_ / "lifecycle");
   EXPECT_THAT(Check(), ElementsAre(HasSubstr("approved another package than the declared labcc:")));
-  const auto prepared = PrepareTakeOver(
+  const auto prepared = datafolder::PrepareTakeOver(
       files_, {.from = from_, .to = to_, .organization = "Org1MSP", .state_database = "goleveldb", .min_free_bytes = 0},
       {});
   channels_.emplace("mychannel", prepared.value().at(0).needs.value());

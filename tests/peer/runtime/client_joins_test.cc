@@ -27,10 +27,10 @@ class ClientJoinsTest : public ::testing::Test {
 
 TEST_F(ClientJoinsTest, ByTheGenesisBlockTheChannelIsServedThen) {
   Join(world_.blocks.genesis());
-  EXPECT_GT(peer_->FindChannel("mychannel")->follower()->height(), 0U);
+  EXPECT_GT(peer_->FindChannel("mychannel")->committer()->height(), 0U);
 }
 
-// Without the blocks before it nothing will ever be judged: there is nothing to wait for.
+// Without the blocks before it nothing will ever be validated: there is nothing to wait for.
 TEST_F(ClientJoinsTest, ByALaterBlockNobodyWaitsForWhatNeverComes) {
   world_.blocks.Next();
   Join(world_.blocks.NextConfig({{{"Orderer"}, "BatchSize", testnet::BatchSizeValue(20)}}));

@@ -132,7 +132,7 @@ class WholePeers final : public Driver {
     const Slot& slot = slots_[peer];
     const fs::path folder = SnapshotOf(slot.network, slot.height());
     if (fs::exists(folder)) return;
-    Succeeds(runtime::MakeSnapshot(slot.channel().follower()->blocks(),
+    Succeeds(datafolder::MakeSnapshot(slot.channel().committer()->blocks(),
                                    {.channel = kChannel, .folder = folder, .root = {}}, {}));
   }
   // The previous backup is updated, unless the peer has lost its ledger or blocks since then.
@@ -140,8 +140,8 @@ class WholePeers final : public Driver {
     Slot& slot = slots_[peer];
     if (!std::exchange(slot.continues_backup, true)) fs::remove_all(BackupOf(peer));
     slot.backup_network = slot.network;
-    Succeeds(runtime::MakeBackup(world_.files, {.peer = "peer", .data_folder = OwnOf(peer), .target = BackupOf(peer)}));
-    Succeeds(runtime::VerifyBackup(world_.files, BackupOf(peer), [](const std::string&, std::uint64_t) {}));
+    Succeeds(datafolder::MakeBackup(world_.files, {.peer = "peer", .data_folder = OwnOf(peer), .target = BackupOf(peer)}));
+    Succeeds(datafolder::VerifyBackup(world_.files, BackupOf(peer), [](const std::string&, std::uint64_t) {}));
   }
   Observation Observe(std::size_t peer, const std::vector<Place>& places) override {
     const Slot& slot = slots_[peer];
@@ -150,7 +150,7 @@ class WholePeers final : public Driver {
         asker_->node()->gossip(), {.endpoint = slot.peer->endpoint(), .pki_id = slot.peer->pki_id()}, places,
         [this](const auto& done) { return world_.Await(done); }, seen);
     AwaitJobs();
-    ObserveReads(*slot.channel().private_data(), slot.channel().follower()->blocks(), seen);
+    ObserveReads(*slot.channel().private_data(), slot.channel().committer()->blocks(), seen);
     seen.stored = AllValuesOf(*slot.store);
     seen.log = AllLinesOf(slot.log);
     for (const auto& file : fs::recursive_directory_iterator(VolumeOf(peer))) {
@@ -230,9 +230,9 @@ class WholePeers final : public Driver {
     slot.shares_folder = true;
     if (const auto shared = Share(peer); Succeeds(shared))
       static_cast<void>((*shared)->GiveBack());  // It may warn of cut sets.
-    const std::string blocks = runtime::ChainsFolder(VolumeOf(peer)) + "/" + kChannel;
+    const std::string blocks = datafolder::ChainsFolder(VolumeOf(peer)) + "/" + kChannel;
     for (const std::string name : {"blockfile_000000", ledger::kUnvalidatedMark}) {
-      fs::copy(fs::path(runtime::ChainsFolder(OwnOf(peer))) / kChannel / name, blocks,
+      fs::copy(fs::path(datafolder::ChainsFolder(OwnOf(peer))) / kChannel / name, blocks,
                fs::copy_options::overwrite_existing);
     }
     Succeeds(
@@ -249,7 +249,7 @@ class WholePeers final : public Driver {
 
     testing::KeptLog log;
     GuardedTransport transport;
-    std::unique_ptr<runtime::SharedFolder> shared;
+    std::unique_ptr<datafolder::SharedFolder> shared;
     std::unique_ptr<runtime::RealPeer> peer;
     const base::KeyValueIndex* store = nullptr;
     base::IndexBatch as_fabric;  // It has the sets of the last stop in the form of Fabric's store.
@@ -262,16 +262,16 @@ class WholePeers final : public Driver {
   };
 
   fs::path VolumeOf(std::size_t peer) const { return world_.folder / fmt::format("peer{}", peer); }
-  fs::path OwnOf(std::size_t peer) const { return runtime::OwnPartOf(VolumeOf(peer)); }
+  fs::path OwnOf(std::size_t peer) const { return datafolder::OwnPartOf(VolumeOf(peer)); }
   fs::path BackupOf(std::size_t peer) const { return world_.folder / fmt::format("backup{}", peer); }
   fs::path SnapshotOf(std::size_t network, std::uint64_t height) const {
     return world_.folder / fmt::format("snapshot{}-{}", network, height);
   }
-  std::unique_ptr<runtime::DataFolder> OpenFolder(std::size_t peer) {
-    return runtime::DataFolder::Open(world_.files, OwnOf(peer)).value();
+  std::unique_ptr<datafolder::DataFolder> OpenFolder(std::size_t peer) {
+    return datafolder::DataFolder::Open(world_.files, OwnOf(peer)).value();
   }
-  base::Result<std::unique_ptr<runtime::SharedFolder>> Share(std::size_t peer) {
-    return runtime::SharedFolder::TakeOver(world_.files, VolumeOf(peer), Organizations()[peer], {});
+  base::Result<std::unique_ptr<datafolder::SharedFolder>> Share(std::size_t peer) {
+    return datafolder::SharedFolder::TakeOver(world_.files, VolumeOf(peer), Organizations()[peer], {});
   }
   void RemoveFabricPeer(std::size_t peer) {
     slots_[peer].shares_folder = false;
@@ -281,7 +281,7 @@ class WholePeers final : public Driver {
     const std::string prefix = std::string(kChannel) + '\0';
     slot.as_fabric = {};
     slot.as_fabric.Put(prefix + '\1', std::string(1, static_cast<char>(slot.height() - 1)));
-    const auto add = [&](const privatedata::SetPlace& place, base::ByteView rwset) {
+    const auto add = [&](const privatestore::SetPlace& place, base::ByteView rwset) {
       std::string key = prefix + '\2';
       ledger::AppendOrderPreserving(key, place.block);
       ledger::AppendOrderPreserving(key, place.transaction);
@@ -359,8 +359,8 @@ class WholePeers final : public Driver {
     EXPECT_TRUE(world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline));
   }
   void AwaitValidation(const Slot& slot, std::uint64_t height) {
-    EXPECT_TRUE(world_.AdvanceUntil([&] { return slot.channel().follower()->height() == height; }))
-        << slot.channel().follower()->status().reason;
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return slot.channel().committer()->height() == height; }))
+        << slot.channel().committer()->status().reason;
   }
 
   const runtime::ThrowawayData no_syncs_;

@@ -57,13 +57,13 @@ class DamageWorld : public ::testing::Test {
 
   // Returns why the damaged peer does not start, or an empty text.
   std::string Start(bool is_alone = false) {
-    RealPeerOptions options = world_.Options(0, 0, OwnPartOf("damaged"));
+    RealPeerOptions options = world_.Options(0, 0, datafolder::OwnPartOf("damaged"));
     options.opens_in_background = !right_.empty();
     if (!is_alone) {
       sound_ = world_.Start(world_.Options(0, 1, "sound"));
       options.configuration.gossip.bootstrap = {sound_->endpoint()};
     }
-    auto shared = SharedFolder::TakeOver(world_.files, folder_, "Org1MSP", {});
+    auto shared = datafolder::SharedFolder::TakeOver(world_.files, folder_, "Org1MSP", {});
     if (!shared) return shared.error().message;
     shared_ = std::move(*shared);
     shared_->Attach(options.hooks);
@@ -143,8 +143,8 @@ class DamageWorld : public ::testing::Test {
   const ThrowawayData no_syncs_;
   test::PeerWorld world_;
   const std::filesystem::path folder_ = world_.folder / "damaged";
-  const std::filesystem::path own_ = OwnPartOf(folder_);
-  std::unique_ptr<SharedFolder> shared_;
+  const std::filesystem::path own_ = datafolder::OwnPartOf(folder_);
+  std::unique_ptr<datafolder::SharedFolder> shared_;
   std::unique_ptr<RealPeer> sound_;
   std::unique_ptr<RealPeer> damaged_;
   std::set<std::string> wrong_;
@@ -178,9 +178,9 @@ class DamageWorld : public ::testing::Test {
   // Reads what chaincodes, queries and listeners get. There is no answer where the services would refuse or wait.
   Answers Ask(RealPeer& peer) const {
     node::Channel* const channel = ChannelOf(peer);
-    if (channel == nullptr || node::FindRefusingState(*channel->follower())) return {};
+    if (channel == nullptr || node::FindRefusingState(*channel->committer())) return {};
     const privatedata::PrivateData& data = *channel->private_data();
-    privatedata::HeldState state(channel->follower()->blocks(), data.reader());
+    privatestore::HeldState state(channel->committer()->blocks(), data.reader());
     if (state.height() < world_.blocks.height()) return {};
     Answers answers;
     const auto note = [&](const std::string& question, const auto& result, const auto& show) {
@@ -191,7 +191,7 @@ class DamageWorld : public ::testing::Test {
       note(fmt::format("block {}", block), state.Read(block), [](const auto& bytes) { return bytes.ToString(); });
       is_pending = is_pending || data.IsPending(block);
       if (data.gathered_to() < state.height() || data.IsPending(block)) continue;
-      const auto sets = privatedata::ReadVisibleSets(data.reader(), state, block, [](const auto&) { return true; });
+      const auto sets = privatestore::ReadVisibleSets(data.reader(), state, block, [](const auto&) { return true; });
       note(fmt::format("sets {}", block), sets, [](auto all) { return all[0] + all[1]; });
     }
     const auto value = [](const auto& found) { return found ? found->value : "none"; };

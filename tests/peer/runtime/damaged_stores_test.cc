@@ -109,8 +109,8 @@ TEST_F(DamagedStoresTest, ALostPurgeDoesNotBringItsValueBack) {
   const std::string content = testing::WholeFile(log);
   for (auto at = content.find(hash); at != std::string::npos; at = content.find(hash, at + 1)) test::FlipBitAt(log, at);
   {
-    const auto data = DataFolder::Open(world_.files, own_).value();
-    const privatedata::CommittedReader reader(data->private_data(), "mychannel");
+    const auto data = datafolder::DataFolder::Open(world_.files, own_).value();
+    const privatestore::CommittedReader reader(data->private_data(), "mychannel");
     ASSERT_THAT(reader.Read({2, 0, testing::kChaincode, testing::kCollection}).value().value(), HasSubstr(ValueOf(0)));
     EXPECT_FALSE(reader.CheckPurgesHold(2));
   }

@@ -185,7 +185,7 @@ TEST_F(DeclarationsTest, AsksTheOrderersInTurnUntilOneHasTheChannel) {
   const testnet::Organization& organization = world_.network.orderer_organization();
   const testnet::Member& member = organization.nodes.front();
   const auto open = [&](const char* folder) {
-    return Orderer::Open(
+    return standalone::Orderer::Open(
                {.loop = world_.manual_time, .workers = world_.workers, .files = world_.files, .log = world_.log},
                {.msp_id = organization.msp_id,
                 .msp = testnet::LocalMspFolder(organization, member),

@@ -136,7 +136,7 @@ TEST_F(FabricImportTest, SetsAheadOfTheBlocksAreUsedWhenTheirBlocksCome) {
   ASSERT_TRUE(done) << done.error().message;
   EXPECT_EQ(done->ledgers[0].height, 1U);
   EXPECT_EQ(done->ledgers[0].private_height, kHeight);
-  EXPECT_EQ(DataFolder::Open(files_, to_).value()->ResetHeight("mychannel"), kHeight);
+  EXPECT_EQ(datafolder::DataFolder::Open(files_, to_).value()->ResetHeight("mychannel"), kHeight);
   fs::remove_all(from_);
 
   std::vector<std::string> blocks;
@@ -150,7 +150,7 @@ TEST_F(FabricImportTest, AnImportThatIsStoppedAfterEveryStepDoesNothingTwice) {
   SplitBlocks();
   // Each call reaches one step further. The last block file that is there counts as a step again.
   std::size_t calls = 0;
-  base::Result<FabricImport> done = base::Fail(base::ErrorCode::kCancelled, "not begun");
+  base::Result<datafolder::FabricImport> done = base::Fail(base::ErrorCode::kCancelled, "not begun");
   for (; !done; ++calls) {
     ASSERT_EQ(done.error().code, base::ErrorCode::kCancelled) << done.error().message;
     ASSERT_LT(calls, 4 + kHeight + 1);
@@ -174,13 +174,13 @@ TEST_F(FabricImportTest, AStoppedImportFollowsWhatFabricDoesMeanwhile) {
   const fs::path stopped = world_.folder / "stopped";
   fs::copy(to_, stopped, fs::copy_options::recursive);
   ASSERT_EQ(ErrorOfImport(), "");
-  EXPECT_EQ(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->height(), 1U);
+  EXPECT_EQ(datafolder::DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->height(), 1U);
 
   Change("ledgerProvider", "smychannel", std::nullopt);
-  ASSERT_TRUE(ImportFabricFolder(files_, from_, stopped, "Org1MSP"));
-  EXPECT_TRUE(fs::is_empty(ChainsFolder(stopped)));
-  const auto data = DataFolder::Open(files_, stopped).value();
-  EXPECT_FALSE(privatedata::ImportedSets(data->private_data(), "mychannel").FindBlock(0).value());
+  ASSERT_TRUE(datafolder::ImportFabricFolder(files_, from_, stopped, "Org1MSP"));
+  EXPECT_TRUE(fs::is_empty(datafolder::ChainsFolder(stopped)));
+  const auto data = datafolder::DataFolder::Open(files_, stopped).value();
+  EXPECT_FALSE(privatestore::ImportedSets(data->private_data(), "mychannel").FindBlock(0).value());
 }
 
 TEST_F(FabricImportTest, ALaterImportTakesWhatIsMissingAndReadsOnlyTheLastBlockFile) {
@@ -206,8 +206,8 @@ TEST_F(FabricImportTest, ALaterImportTakesWhatIsMissingAndReadsOnlyTheLastBlockF
 TEST_F(FabricImportTest, APausedChannelIsTakenOverAndStaysPaused) {
   Change("ledgerProvider", "smychannel", "\x08\x01");
   EXPECT_EQ(Import().value().ledgers[0].left_out, "");
-  EXPECT_THAT(DataFolder::Open(files_, to_).value()->PausedChannels(), ::testing::ElementsAre("mychannel"));
-  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->Resume("mychannel"));
+  EXPECT_THAT(datafolder::DataFolder::Open(files_, to_).value()->PausedChannels(), ::testing::ElementsAre("mychannel"));
+  ASSERT_TRUE(datafolder::DataFolder::Open(files_, to_).value()->Resume("mychannel"));
   ASSERT_EQ(ErrorOfImport(), "");
   EXPECT_TRUE(NodeHolds(kImportedSets));
 }
@@ -217,11 +217,11 @@ TEST_F(FabricImportTest, ChangesOfSnapshotRequestsAreTakenOverOnce) {
   const auto key = [](char block) { return std::string("mychannel/2") + '\0' + "s\1" + block; };
   const auto requests_after_import = [&] {
     EXPECT_EQ(ErrorOfImport(), "");
-    return ReadBlockNumbers(files_, SnapshotRequestsFolder(to_), "mychannel").value();
+    return datafolder::ReadBlockNumbers(files_, datafolder::SnapshotRequestsFolder(to_), "mychannel").value();
   };
   for (const char block : {'\x10', '\x20', '\x30'}) Change("bookkeeper", key(block), "");
   EXPECT_EQ(requests_after_import(), (Blocks{0x10, 0x20, 0x30}));
-  ASSERT_TRUE(WriteBlockNumbers(files_, SnapshotRequestsFolder(to_), "mychannel", {0x20, 0x30, 0x40}));
+  ASSERT_TRUE(datafolder::WriteBlockNumbers(files_, datafolder::SnapshotRequestsFolder(to_), "mychannel", {0x20, 0x30, 0x40}));
   Change("bookkeeper", key('\x20'), std::nullopt);
   Change("bookkeeper", key('\x50'), "");
   EXPECT_EQ(requests_after_import(), (Blocks{0x30, 0x40, 0x50}));
@@ -233,7 +233,7 @@ TEST_F(FabricImportTest, AFullDiskIsNamedAndGetsItsSpaceBack) {
   SplitBlocks();
   files_.full_at = "blockfile_000002";
   EXPECT_THAT(ErrorOfImport(), HasSubstr("No space left on device; the channel needs about 1 MB"));
-  for (const auto& entry : fs::recursive_directory_iterator(ChainsFolder(to_)))
+  for (const auto& entry : fs::recursive_directory_iterator(datafolder::ChainsFolder(to_)))
     EXPECT_TRUE(entry.is_directory()) << entry;
   files_.full_at.clear();
   EXPECT_EQ(ErrorOfImport(), "");
@@ -278,7 +278,7 @@ TEST_F(FabricImportTest, BlocksThatNoFabricPeerListsAreNamed) {
   ASSERT_EQ(ErrorOfImport(), "");
   EXPECT_EQ(log_.With("the Fabric peer does not list this channel").size(), 1U);
   fs::remove_all(from_ / "ledgersData/ledgerProvider");
-  ASSERT_TRUE(AdoptRestoredBlocks(files_, from_, to_, log_.logger()));
+  ASSERT_TRUE(datafolder::AdoptRestoredBlocks(files_, from_, to_, log_.logger()));
   EXPECT_EQ(log_.With("restore ledgersData/ledgerProvider").size(), 1U);
   EXPECT_TRUE(fs::exists(BlockFile(from_, 0)));
 }

@@ -85,8 +85,8 @@ class FabricImportWorld : public ::testing::Test {
                           std::filesystem::copy_options::recursive);
   }
 
-  base::Result<FabricImport> Import(std::function<bool()> stop_asked = {}) {
-    return ImportFabricFolder(files_, from_.string(), to_.string(), "Org1MSP",
+  base::Result<datafolder::FabricImport> Import(std::function<bool()> stop_asked = {}) {
+    return datafolder::ImportFabricFolder(files_, from_.string(), to_.string(), "Org1MSP",
                               {.log = log_.logger(), .stop_asked = std::move(stop_asked), .progress_interval = {}});
   }
   std::string ErrorOfImport() {
@@ -104,7 +104,7 @@ class FabricImportWorld : public ::testing::Test {
   }
 
   static std::string BlockFile(const std::filesystem::path& folder, std::uint64_t number) {
-    return ledger::BlockFilePath(ChainsFolder(folder) + "/mychannel", number);
+    return ledger::BlockFilePath(datafolder::ChainsFolder(folder) + "/mychannel", number);
   }
   // Returns the records of the Fabric peer's only block file.
   std::vector<std::string> Records() {
@@ -145,9 +145,9 @@ class FabricImportWorld : public ::testing::Test {
       std::filesystem::remove(BlockFile(to_, file));
       std::filesystem::create_hard_link(BlockFile(from_, file), BlockFile(to_, file));
     }
-    ASSERT_TRUE(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel"));
+    ASSERT_TRUE(datafolder::DataFolder::Open(files_, to_).value()->OpenLedger("mychannel"));
   }
-  base::Result<void> CopyLinks() { return CopyLinkedBlocks(files_, to_, {.log = log_.logger()}); }
+  base::Result<void> CopyLinks() { return datafolder::CopyLinkedBlocks(files_, to_, {.log = log_.logger()}); }
 
   test::PeerWorld world_;
   WatchedImportFiles files_;

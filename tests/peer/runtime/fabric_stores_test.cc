@@ -91,19 +91,19 @@ TEST(FabricStoresTest, ASetThatTheFabricPeerHasYetToApplyBecomesMissingInsteadOf
   world.Erase();
   EXPECT_FALSE(world.FabricFiles().contains(gone));
   EXPECT_EQ(FabricRecord(world, "pvtdataStore", StoresWorld::SetKey("own", 1)), "");
-  EXPECT_THAT(ReadMissingSets(*world.Open("pvtdataStore"), "mychannel").value(),
-              ElementsAre(privatedata::SetPlace{1, 0, testing::kChaincode, "own"}));
+  EXPECT_THAT(datafolder::ReadMissingSets(*world.Open("pvtdataStore"), "mychannel").value(),
+              ElementsAre(privatestore::SetPlace{1, 0, testing::kChaincode, "own"}));
   EXPECT_EQ(world.log.With("write them again before you change to Fabric").size(), 1U);
 }
 
 TEST(FabricStoresTest, ARecordOfMissingSetsKeepsItsOtherTransactions) {
   using std::string_literals::operator""s;
   std::string bitmap = "\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\4"s;
-  AddMissingTransaction(0, bitmap);
+  datafolder::AddMissingTransaction(0, bitmap);
   EXPECT_EQ(bitmap, "\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\5"s);
-  AddMissingTransaction(73, bitmap);
+  datafolder::AddMissingTransaction(73, bitmap);
   EXPECT_EQ(bitmap, "\0\0\0\0\0\0\0\x4a\0\0\0\0\0\0\0\5\0\0\0\0\0\0\2\0"s);
-  EXPECT_EQ(FabricMissingKey("c", {0x102, 0, "cc", "own"}), "c\0\4\6\xfe\xfd"s + "cc\0own"s);
+  EXPECT_EQ(datafolder::FabricMissingKey("c", {0x102, 0, "cc", "own"}), "c\0\4\6\xfe\xfd"s + "cc\0own"s);
 }
 
 TEST(FabricStoresTest, WithCouchDbThePeerSaysWhatStaysUntilTheOperatorConfirms) {
@@ -128,10 +128,10 @@ TEST(FabricStoresTest, ALiveValueThatOnlyCouchDbHasIsCountedAndForbidsDroppingIt
   OutliveSet(world, "deal");
   world.TakeOver();
   PosixFileSystem files;
-  const auto from = FabricFolder::OpenRunning(files, world.folder, world.folder + "-scratch").value();
-  const privatedata::CollectionName brief{testing::kChaincode, "brief"};
+  const auto from = datafolder::FabricFolder::OpenRunning(files, world.folder, world.folder + "-scratch").value();
+  const privatestore::CollectionName brief{testing::kChaincode, "brief"};
   const auto state = world.chain.View(world.chain.height());
-  EXPECT_THAT(CountValuesLeftBehind(*from, "mychannel", {world.own(), "mychannel"}, *state, {brief}).value(),
+  EXPECT_THAT(datafolder::CountValuesLeftBehind(*from, "mychannel", {world.own(), "mychannel"}, *state, {brief}).value(),
               ElementsAre(::testing::Pair(brief, 1)));
   world.Purge({"own", "gone"});
   EXPECT_THAT(world.Erase().troubles, ElementsAre(HasSubstr("Do not drop its databases yet")));
@@ -145,7 +145,7 @@ TEST(FabricStoresTest, DamageToTheNodesStoreWithdrawsTheAdviceToDropCouchDb) {
   world.Purge({"own", "gone"});
   ASSERT_THAT(world.Erase().troubles, ElementsAre(HasSubstr("drop all")));
   world.checks_expiry = false;
-  world.RecoverWithout(StoresWorld::Key('s' + privatedata::PlaceKey({1, 0, testing::kChaincode, "own"})));
+  world.RecoverWithout(StoresWorld::Key('s' + privatestore::PlaceKey({1, 0, testing::kChaincode, "own"})));
   ASSERT_FALSE(world.NodeHas({"own", "kept"}));
   EXPECT_THAT(world.Erase().troubles, ElementsAre(HasSubstr("Do not drop its databases yet")));
 }
@@ -155,7 +155,7 @@ TEST(FabricStoresTest, TheOnlyCopyOfALiveValueIsSpared) {
   world.Put("own", {"gone", "kept"});
   world.TakeOver();
   world.Purge({"own", "gone"});
-  const std::string held = StoresWorld::Key('s' + privatedata::PlaceKey({1, 0, testing::kChaincode, "own"}));
+  const std::string held = StoresWorld::Key('s' + privatestore::PlaceKey({1, 0, testing::kChaincode, "own"}));
   ASSERT_TRUE(world.own().Write({{{held, std::nullopt}}}, true));
   EXPECT_THAT(world.Erase().troubles, ::testing::Contains(HasSubstr("also have live values that this peer lacks")));
   EXPECT_TRUE(world.FabricFiles().contains(world.live.at({"own", "kept"}).value));
@@ -166,15 +166,15 @@ TEST(FabricStoresTest, NothingIsErasedBeforeTheImportIsCheckedOrFromAnotherChain
   world.Put("own", {"key"});
   world.TakeOver();
   world.Purge({"own", "key"});
-  const privatedata::ImportedSets imported(world.own(), "mychannel");
+  const privatestore::ImportedSets imported(world.own(), "mychannel");
   base::IndexBatch batch;
   imported.Add({1, 0, testing::kChaincode, "own"}, "", batch);
   ASSERT_TRUE(world.own().Write(batch, true));
   const std::string before = world.FabricFiles();
-  EXPECT_EQ(world.Erase().state, ErasureOutcome::State::kWaiting);
+  EXPECT_EQ(world.Erase().state, datafolder::ErasureOutcome::State::kWaiting);
   ASSERT_TRUE(imported.Clear());
   world.chain.ForgetTransaction("tx1");
-  EXPECT_EQ(world.Erase().state, ErasureOutcome::State::kDone);
+  EXPECT_EQ(world.Erase().state, datafolder::ErasureOutcome::State::kDone);
   EXPECT_EQ(world.log.With("belongs to another chain").size(), 1U);
   EXPECT_EQ(world.FabricFiles(), before);
 }

@@ -99,14 +99,14 @@ class FabricStoresWorld {
   base::Result<void> Import() {
     const std::string scratch = own_folder_ + "/scratch";
     std::filesystem::remove_all(scratch);
-    const auto from = FabricFolder::OpenRunning(files_, folder, scratch).value();
-    const FabricLedger ledger{.channel = "mychannel", .obstacle = {}, .height = fabric_height};
-    if (auto sets = ImportPrivateSets(*from, ledger, *own_, {.log = log.logger()}); !sets) {
+    const auto from = datafolder::FabricFolder::OpenRunning(files_, folder, scratch).value();
+    const datafolder::FabricLedger ledger{.channel = "mychannel", .obstacle = {}, .height = fabric_height};
+    if (auto sets = datafolder::ImportPrivateSets(*from, ledger, *own_, {.log = log.logger()}); !sets) {
       return std::unexpected(sets.error());
     }
     gatherer_.reset();
-    pushed_.emplace(*own_, "mychannel", privatedata::PrivateDataLimits{});
-    gatherer_.emplace(*own_, "mychannel", testing::kOrg1, *pushed_, privatedata::PrivateDataLimits{});
+    pushed_.emplace(*own_, "mychannel", privatestore::PrivateDataLimits{});
+    gatherer_.emplace(*own_, "mychannel", testing::kOrg1, *pushed_, privatestore::PrivateDataLimits{});
     Gather();
     return {};
   }
@@ -121,10 +121,10 @@ class FabricStoresWorld {
     Gather();
   }
 
-  base::Result<ErasureOutcome> Step() {
+  base::Result<datafolder::ErasureOutcome> Step() {
     const bool is_new = !eraser_;
     if (is_new) eraser_.emplace(files_, folder, own_folder_, log.logger());
-    ErasureSource source{.channel = "mychannel",
+    datafolder::ErasureSource source{.channel = "mychannel",
                          .organization = testing::kOrg1,
                          .store = *own_,
                          .chain = chain.View(chain.height()),
@@ -134,10 +134,10 @@ class FabricStoresWorld {
                          .checks_expiry = checks_expiry};
     return eraser_->Step(source, {.height = fabric_height, .end_of_sets = fabric_height});
   }
-  ErasureOutcome Erase() {
+  datafolder::ErasureOutcome Erase() {
     for (;;) {
-      ErasureOutcome outcome = Step().value();
-      if (outcome.state != ErasureOutcome::State::kWorking) return outcome;
+      datafolder::ErasureOutcome outcome = Step().value();
+      if (outcome.state != datafolder::ErasureOutcome::State::kWorking) return outcome;
     }
   }
   void Stop() { eraser_.reset(); }
@@ -163,9 +163,9 @@ class FabricStoresWorld {
   }
   bool NodeHas(const Name& name) const {
     const Live& one = live.at(name);
-    const follower::HashedKey key{crypto::Sha256(name.second).ToString(), crypto::Sha256(one.value).ToString()};
-    const privatedata::CommittedReader sets(*own_, "mychannel");
-    return privatedata::ValueFinder(sets, {testing::kChaincode, name.first})
+    const committer::HashedKey key{crypto::Sha256(name.second).ToString(), crypto::Sha256(one.value).ToString()};
+    const privatestore::CommittedReader sets(*own_, "mychannel");
+    return privatestore::ValueFinder(sets, {testing::kChaincode, name.first})
         .Find(key, {one.block, 0})
         .value()
         .has_value();
@@ -197,7 +197,7 @@ class FabricStoresWorld {
 
  public:
   const std::string folder = scratch_.path() / "fabric";
-  privatedata::PlayedChain chain{::common::Block().SerializeAsString()};
+  privatestore::PlayedChain chain{::common::Block().SerializeAsString()};
   std::map<Name, Live> live;
   std::vector<Written> written;
   std::uint64_t fabric_height = 0;
@@ -236,7 +236,7 @@ class FabricStoresWorld {
       if (name.first == "brief" && one.block + kBriefBlocks + 1 == block) SetLive(name, "");
     }
     if (gatherer_ && !writes.empty()) {
-      const std::vector<privatedata::PushedSet> sets{
+      const std::vector<privatestore::PushedSet> sets{
           {.name = {id, testing::kChaincode, collection},
            .rwset = base::Bytes(testing::WriteSet(writes)),
            .collection_configs = base::Bytes(testing::ConfigsFor({testing::kOrg1}, collection)),
@@ -288,9 +288,9 @@ class FabricStoresWorld {
   std::unique_ptr<LevelDbIndex> sets_;
   std::unique_ptr<LevelDbIndex> state_;
   std::unique_ptr<LevelDbIndex> own_;
-  std::optional<privatedata::TransientStore> pushed_;
-  std::optional<privatedata::Gatherer> gatherer_;
-  std::optional<FabricEraser> eraser_;
+  std::optional<privatestore::TransientStore> pushed_;
+  std::optional<privatestore::Gatherer> gatherer_;
+  std::optional<datafolder::FabricEraser> eraser_;
 };
 
 }  // namespace grapevine::runtime

@@ -20,7 +20,7 @@
 namespace grapevine::runtime {
 namespace {
 
-privatedata::PushedSet PendingSet(const std::string& tx_id, const std::string& rwset = testing::PrivateSet("42"),
+privatestore::PushedSet PendingSet(const std::string& tx_id, const std::string& rwset = testing::PrivateSet("42"),
                                   const std::string& configs = testing::ConfigsFor({"Org1MSP"}, testing::kCollection)) {
   return {.name = {tx_id, testing::kChaincode, testing::kCollection},
           .rwset = base::Bytes(rwset),
@@ -29,7 +29,7 @@ privatedata::PushedSet PendingSet(const std::string& tx_id, const std::string& r
 }
 
 // Stores a set as a Fabric peer does.
-void PutAsFabricPeer(base::KeyValueIndex& store, const std::string& channel, const privatedata::PushedSet& set) {
+void PutAsFabricPeer(base::KeyValueIndex& store, const std::string& channel, const privatestore::PushedSet& set) {
   transientstore::TxPvtReadWriteSetWithConfigInfo entry;
   auto& chaincode = *entry.mutable_pvt_rwset()->add_ns_pvt_rwset();
   chaincode.set_namespace_(set.name.chaincode);
@@ -62,13 +62,13 @@ TEST(FabricTransientImport, SkipsMalformedSetsAndTakesTheOthersOfTheChannel) {
     }
     for (const char* other : {"my", "mychannel2"}) PutAsFabricPeer(*store, other, PendingSet("pending-elsewhere"));
   }
-  const auto done = ImportFabricFolder(world.files, from, to, "Org1MSP");
+  const auto done = datafolder::ImportFabricFolder(world.files, from, to, "Org1MSP");
   ASSERT_TRUE(done) << done.error().message;
   EXPECT_EQ(done->ledgers.at(0).private_sets, kCommittedSets + 2);
 
-  const auto data = DataFolder::Open(world.files, to).value();
+  const auto data = datafolder::DataFolder::Open(world.files, to).value();
   std::vector<std::string> ids;
-  ASSERT_TRUE(privatedata::TransientReader(data->private_data(), "mychannel").ForEach([&](const auto& set) {
+  ASSERT_TRUE(privatestore::TransientReader(data->private_data(), "mychannel").ForEach([&](const auto& set) {
     ids.push_back(set.name.tx_id);
     return base::Result<void>();
   }));

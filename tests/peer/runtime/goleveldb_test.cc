@@ -143,16 +143,16 @@ TEST_F(GoLevelDbTest, EveryOpeningHasANewName) {
   for (const bool is_fabric : {false, false, true, true, false, true}) {
     if (is_fabric) FabricTurn(folder_);
     if (!is_fabric) Open(folder_);
-    EXPECT_TRUE(names.insert(LastOpeningOf(folder_)).second);
+    EXPECT_TRUE(names.insert(datafolder::LastOpeningOf(folder_)).second);
   }
 }
 
 TEST_F(GoLevelDbTest, FabricOpensEveryDatabaseThatATakeOverMakes) {
   PosixFileSystem files;
   fs::copy(testing::TestData() / "fabric-folder", folder_, fs::copy_options::recursive);
-  ASSERT_TRUE(SharedFolder::TakeOver(files, folder_, "Org1MSP", {}));
+  ASSERT_TRUE(datafolder::SharedFolder::TakeOver(files, folder_, "Org1MSP", {}));
   fs::remove_all(folder_ / "ledgersData");
-  ASSERT_TRUE(SharedFolder::TakeOver(files, folder_, "Org1MSP", {}));
+  ASSERT_TRUE(datafolder::SharedFolder::TakeOver(files, folder_, "Org1MSP", {}));
   for (const std::string name : {"ledgersData/fileLock", "ledgersData/ledgerProvider", "ledgersData/pvtdataStore",
                                  "transientstore", "grapevine-node/ledgersData/chains/index"}) {
     const test::ScratchFolder copy;

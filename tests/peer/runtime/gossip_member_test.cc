@@ -51,7 +51,7 @@ class GossipMemberTest : public ::testing::Test {
       seen.members = members.size();
       ++seen.member_reports;
     };
-    options.on_leader = [&](const gossip::Peer* leader) { seen.leader = leader != nullptr ? leader->endpoint : ""; };
+    options.on_leader = [&](const spreading::Peer* leader) { seen.leader = leader != nullptr ? leader->endpoint : ""; };
     options.on_block = [&](std::uint64_t number, const msp::Block&) { seen.blocks.push_back(number); };
     options.on_left = [&](const base::Error&) { seen.has_left = true; };
     seen.member = GossipMember::Open(world_.manual_time, world_.workers, std::move(options)).value();

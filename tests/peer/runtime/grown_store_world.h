@@ -95,8 +95,8 @@ class GrownStoreWorld : public ::testing::Test {
   // Reads a few neighbouring keys as a chaincode does, one by one and as a range. A wrong answer fails the test.
   // Returns whether none was refused.
   bool Ask() {
-    if (channel() == nullptr || node::FindRefusingState(*channel()->follower())) return false;
-    const privatedata::HeldState state(channel()->follower()->blocks(), channel()->private_data()->reader());
+    if (channel() == nullptr || node::FindRefusingState(*channel()->committer())) return false;
+    const privatestore::HeldState state(channel()->committer()->blocks(), channel()->private_data()->reader());
     if (state.height() + 1 < world_.blocks.height()) return false;
     const std::size_t first = questions_() % ((values_ - kValuesPerBlock) / kValuesPerSet) * kValuesPerSet;
     bool is_answered = true;
@@ -120,7 +120,7 @@ class GrownStoreWorld : public ::testing::Test {
 
   // Reads the whole store after the last block, and returns the sets that it lacks. It must have no wrong, purged or
   // expired value.
-  std::map<privatedata::SetPlace, StoredSet> FindLostSets() const {
+  std::map<privatestore::SetPlace, StoredSet> FindLostSets() const {
     auto lost = sets_;
     EXPECT_TRUE(
         channel()->private_data()->reader().ForEachHeld(0, UINT64_MAX, [&](const auto& place, base::ByteView rwset) {
@@ -205,7 +205,7 @@ class GrownStoreWorld : public ::testing::Test {
   const std::filesystem::path intact_ = world_.folder / "intact";
   std::size_t values_ = 1200;
   std::string last_block_;
-  std::map<privatedata::SetPlace, StoredSet> sets_;
+  std::map<privatestore::SetPlace, StoredSet> sets_;
 };
 
 }  // namespace grapevine::runtime

@@ -71,8 +71,8 @@ class IndexRebuildTest : public ::testing::Test {
     ASSERT_THAT(reason, HasSubstr(command));
     const std::uint64_t last = std::stoull(reason.substr(reason.find(command) + command.size()));
     peer_.reset();
-    EXPECT_FALSE(DataFolder::Open(world_.files, folder_).value()->RollBack("mychannel", last + 1));
-    ASSERT_TRUE(DataFolder::Open(world_.files, folder_).value()->RollBack("mychannel", last));
+    EXPECT_FALSE(datafolder::DataFolder::Open(world_.files, folder_).value()->RollBack("mychannel", last + 1));
+    ASSERT_TRUE(datafolder::DataFolder::Open(world_.files, folder_).value()->RollBack("mychannel", last));
     Restart();
     ASSERT_TRUE(CanReadIndex());
     EXPECT_EQ(peer_->FindLedger("mychannel")->height(), last + 1);

@@ -32,7 +32,7 @@ class KeptDataTest : public FabricImportWorld {
   void SetUp() override {
     SplitBlocks();
     ASSERT_EQ(ErrorOfImport(), "");
-    data_ = DataFolder::Open(unreadable_, to_).value();
+    data_ = datafolder::DataFolder::Open(unreadable_, to_).value();
     ASSERT_TRUE(data_->UseRules("goleveldb") && data_->state("mychannel").Open() && data_->OpenLedger("mychannel"));
   }
 
@@ -53,7 +53,7 @@ class KeptDataTest : public FabricImportWorld {
 
   const ThrowawayData no_syncs_;
   test::UnreadableFiles unreadable_{files_};
-  std::unique_ptr<DataFolder> data_;
+  std::unique_ptr<datafolder::DataFolder> data_;
 };
 
 TEST_F(KeptDataTest, AReadErrorAtTheStartRemovesNothing) {
@@ -62,10 +62,10 @@ TEST_F(KeptDataTest, AReadErrorAtTheStartRemovesNothing) {
     const auto opened = data_->OpenLedger("mychannel");
     EXPECT_TRUE(opened ? opened->store->recovery().indexed_blocks == 0 : opened.error().code == base::ErrorCode::kIo);
     fs::create_directory(data_->ImportFolder("mychannel"));
-    static_cast<void>(DiscardChannelCopy(unreadable_, *data_, "mychannel"));
+    static_cast<void>(datafolder::DiscardChannelCopy(unreadable_, *data_, "mychannel"));
     ExpectDatabasesKept();
   });
-  EXPECT_EQ(follower::ReadTrustedHeight(data_->OpenLedger("mychannel").value().store->reader()), kHeight);
+  EXPECT_EQ(committer::ReadTrustedHeight(data_->OpenLedger("mychannel").value().store->reader()), kHeight);
 }
 
 TEST_F(KeptDataTest, AReadErrorDoesNotCostTheFabricPeerItsBlocks) {
@@ -75,8 +75,8 @@ TEST_F(KeptDataTest, AReadErrorDoesNotCostTheFabricPeerItsBlocks) {
   for (std::uint64_t file = 1; file < 4; ++file) fs::remove(BlockFile(from_, file));
   const auto before = Original();
   FailEachRead([&] {
-    EXPECT_FALSE(JoinFabricPeer(unreadable_, from_, "mychannel", genesis));
-    static_cast<void>(AdoptRestoredBlocks(unreadable_, from_, world_.folder / "other", log_.logger()));
+    EXPECT_FALSE(datafolder::JoinFabricPeer(unreadable_, from_, "mychannel", genesis));
+    static_cast<void>(datafolder::AdoptRestoredBlocks(unreadable_, from_, world_.folder / "other", log_.logger()));
   });
   EXPECT_TRUE(Original() == before);
 }
@@ -99,7 +99,7 @@ TEST_F(KeptDataTest, WithoutAnIndexAMissingFileIsRolledBackAsThePeerAdvises) {
   const auto opened = data_->OpenLedger("mychannel");
   EXPECT_THAT(opened ? "" : opened.error().message, HasSubstr("rollback -c mychannel -b 1"));
   ASSERT_TRUE(data_->RollBack("mychannel", 1));
-  EXPECT_EQ(follower::ReadTrustedHeight(data_->OpenLedger("mychannel").value().store->reader()), 2U);
+  EXPECT_EQ(committer::ReadTrustedHeight(data_->OpenLedger("mychannel").value().store->reader()), 2U);
 }
 
 TEST_F(KeptDataTest, AnIndexWhoseDeletionWasInterruptedIsRebuilt) {
@@ -113,7 +113,7 @@ TEST_F(KeptDataTest, AnIndexWhoseDeletionWasInterruptedIsRebuilt) {
     ASSERT_FALSE(data_->RemoveDatabases());
   }
   data_.reset();
-  data_ = DataFolder::Open(files_, to_).value();
+  data_ = datafolder::DataFolder::Open(files_, to_).value();
   ASSERT_FALSE(data_->block_index("mychannel").FindExtent(1, 0).value());
   ASSERT_TRUE(data_->OpenLedger("mychannel"));
   EXPECT_TRUE(data_->block_index("mychannel").FindExtent(1, 0).value());
@@ -122,12 +122,12 @@ TEST_F(KeptDataTest, AnIndexWhoseDeletionWasInterruptedIsRebuilt) {
 TEST_F(KeptDataTest, APurgeThatOnlyANewValidationAcceptsIsObeyed) {
   namespace sets = grapevine::testing;
   const auto is_purged = [&](const std::set<std::size_t>& invalid) {
-    privatedata::PlayedChain chain(::common::Block().SerializeAsString());
+    privatestore::PlayedChain chain(::common::Block().SerializeAsString());
     chain.Define(sets::kChaincode, 0, sets::ConfigsFor({sets::kOrg1}, "own"));
     const sets::PrivateWrite purge{.key = "key", .is_delete = true, .is_purge = true};
     chain.AddUnsigned({sets::PrivateTransaction("purge", {{"own", {purge}}})}, invalid);
-    privatedata::TransientStore pushed(data_->private_data(), "mychannel", {});
-    privatedata::Gatherer gatherer(data_->private_data(), "mychannel", sets::kOrg1, pushed, {});
+    privatestore::TransientStore pushed(data_->private_data(), "mychannel", {});
+    privatestore::Gatherer gatherer(data_->private_data(), "mychannel", sets::kOrg1, pushed, {});
     EXPECT_TRUE(gatherer.Gather(*chain.View(chain.height()), {}) && gatherer.store().Sync());
     return gatherer.store().uses().at({sets::kChaincode, "own"}).purged > 0;
   };
@@ -153,8 +153,8 @@ TEST_F(KeptDataTest, AStateWithADamagedSnapshotIsKept) {
 TEST_F(KeptDataTest, AStateWhoseSnapshotIsLostIsKept) {
   const ledger::ChainStart start{5, std::string(32, 'h')};
   const fs::path state = to_ / "ledgersData/stateLeveldb/late";
-  ASSERT_TRUE(data_->state("late").Open() && OpenStoredChannel(*data_, "late", start, {}));
-  const auto opened = OpenStoredChannel(*data_, "late", {}, {});
+  ASSERT_TRUE(data_->state("late").Open() && datafolder::OpenStoredChannel(*data_, "late", start, {}));
+  const auto opened = datafolder::OpenStoredChannel(*data_, "late", {}, {});
   EXPECT_THAT(opened ? "" : opened.error().message, HasSubstr("grapevine_snapshot' is missing"));
   EXPECT_FALSE(data_->RemoveDatabases());
   EXPECT_FALSE(data_->UseRules("CouchDB"));
@@ -166,7 +166,7 @@ TEST_F(KeptDataTest, AStateWhoseSnapshotIsLostIsKept) {
 class RejoinBySnapshotTest : public KeptDataTest {
  protected:
   void LeavePrivateData(std::uint64_t block, const std::string& tx_id) {
-    privatedata::CommittedStore store(data_->private_data(), "mychannel");
+    privatestore::CommittedStore store(data_->private_data(), "mychannel");
     ASSERT_TRUE(store.Load());
     store.SampleTransaction({block, 0, "cc", "collection"}, tx_id);
     ASSERT_TRUE(store.WriteProgress({.next = block + 1}));
@@ -175,7 +175,7 @@ class RejoinBySnapshotTest : public KeptDataTest {
   std::string Join() {
     const auto draft = FolderDraft::Make(files_, data_->LedgerFolder("mychannel") + kDraftEnd).value();
     fs::copy(grapevine::testing::TestData() / "data-folder-2/snapshots/completed/mychannel/21",
-             SnapshotFolderOf(draft->path()));
+             datafolder::SnapshotFolderOf(draft->path()));
     const auto begun = data_->BeginLedger("mychannel", *draft);
     return begun ? "" : begun.error().message;
   }
@@ -210,11 +210,11 @@ TEST_F(RejoinBySnapshotTest, UnjoinDoesNotTakeAnUnreadablePrivateStoreForAnEmpty
   const fs::path current = to_ / "grapevine/private_data/CURRENT";
   fs::rename(current, to_ / "CURRENT");
   fs::create_directory(current);
-  const auto removed = DataFolder::Open(files_, to_).value()->Remove("mychannel");
+  const auto removed = datafolder::DataFolder::Open(files_, to_).value()->Remove("mychannel");
   EXPECT_THAT(removed ? "" : removed.error().message, HasSubstr("cannot look for its private data"));
   fs::remove(current);
   fs::rename(to_ / "CURRENT", current);
-  EXPECT_TRUE(DataFolder::Open(files_, to_).value()->Remove("mychannel"));
+  EXPECT_TRUE(datafolder::DataFolder::Open(files_, to_).value()->Remove("mychannel"));
 }
 
 // The database has the key "a" in a table, and "b", "c" and "d" in its log.

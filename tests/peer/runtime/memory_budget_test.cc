@@ -78,11 +78,11 @@ TEST(MemoryBudget, ShrinksQueuesAndDatabasesOnlyInASmallContainer) {
   config::Configuration configuration;
   node::NodeConfig node;
   MemoryBudget(configuration).Fit(node);
-  EXPECT_EQ(node.channel.committer.max_pending_bytes, node::BlockCommitterConfig().max_pending_bytes);
+  EXPECT_EQ(node.channel.appender.max_pending_bytes, node::BlockAppenderConfig().max_pending_bytes);
   EXPECT_EQ(MemoryBudget(configuration).storage_megabytes(), 64U);
   configuration.container_memory_bytes = 256U << 20;
   MemoryBudget(configuration).Fit(node);
-  EXPECT_EQ(node.channel.committer.max_pending_bytes, 16U << 20);
+  EXPECT_EQ(node.channel.appender.max_pending_bytes, 16U << 20);
   EXPECT_EQ(MemoryBudget(configuration).storage_megabytes(), 32U);
   configuration.storage_megabytes = 100;
   EXPECT_EQ(MemoryBudget(configuration).storage_megabytes(), 100U);

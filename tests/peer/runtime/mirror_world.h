@@ -26,7 +26,7 @@ struct MirroredTransaction {
   std::string id;
   std::string collection;
   std::vector<testing::PrivateWrite> writes;
-  privatedata::SetPlace place{};  // It is set when the transaction is ordered.
+  privatestore::SetPlace place{};  // It is set when the transaction is ordered.
 
   std::string rwset() const { return testing::WriteSet(writes); }
 };
@@ -36,7 +36,7 @@ class ModelTransientStore {
  public:
   explicit ModelTransientStore(base::KeyValueIndex& store) : store_(store) {}
 
-  void Persist(const privatedata::PushedSet& set) {
+  void Persist(const privatestore::PushedSet& set) {
     transientstore::TxPvtReadWriteSetWithConfigInfo entry;
     auto& chaincode = *entry.mutable_pvt_rwset()->add_ns_pvt_rwset();
     chaincode.set_namespace_(set.name.chaincode);
@@ -130,8 +130,8 @@ class MirrorWorld {
     OpenIndexes();
   }
 
-  base::Result<void> Start(const MirrorTarget& target = {}, const std::function<bool()>& stop_asked = {}) {
-    const MirrorSource source{.private_data = *own,
+  base::Result<void> Start(const datafolder::MirrorTarget& target = {}, const std::function<bool()>& stop_asked = {}) {
+    const datafolder::MirrorSource source{.private_data = *own,
                               .read_block =
                                   [this](std::uint64_t number) {
                                     ++blocks_read;
@@ -139,13 +139,13 @@ class MirrorWorld {
                                   },
                               .stop_asked = stop_asked,
                               .ledger_start = ledger_start};
-    const auto erase = [this](const privatedata::KeyRange& keys) {
+    const auto erase = [this](const privatestore::KeyRange& keys) {
       erased.push_back(keys);
       if (during_next_erasure) std::exchange(during_next_erasure, nullptr)();
       return base::Result<void>();
     };
     mirror.emplace(
-        *transient, erase, [this](const privatedata::KeyRange&) { return mirror_bytes; }, "mychannel", log.logger());
+        *transient, erase, [this](const privatestore::KeyRange&) { return mirror_bytes; }, "mychannel", log.logger());
     if (auto updated = mirror->Update(source, target); !updated) return updated;
     mirrored = mirror->Wrap(source);
     UseIndex(*mirrored);
@@ -154,7 +154,7 @@ class MirrorWorld {
   // Starts the node as if its part of the folder were not shared.
   void StartAlone() { UseIndex(*own); }
 
-  privatedata::PushedSet SetOf(const MirroredTransaction& transaction) const {
+  privatestore::PushedSet SetOf(const MirroredTransaction& transaction) const {
     return {.name = {transaction.id, testing::kChaincode, transaction.collection},
             .rwset = base::Bytes(transaction.rwset()),
             .collection_configs = base::Bytes(testing::ConfigsFor({testing::kOrg1}, transaction.collection)),
@@ -193,9 +193,9 @@ class MirrorWorld {
   }
   // Another peer supplies a set that the node is missing.
   base::Result<void> Reconcile(const MirroredTransaction& transaction) {
-    privatedata::MissingSet wanted;
+    privatestore::MissingSet wanted;
     wanted.place = transaction.place;
-    const std::vector<privatedata::ReceivedSet> sets{
+    const std::vector<privatestore::ReceivedSet> sets{
         {.wanted = wanted, .rwset = base::Bytes(transaction.rwset()), .sender = {}}};
     const auto right = gatherer_->Complete(*chain.View(chain.height()), sets);
     return right ? base::Result<void>() : Failed(right.error());
@@ -210,17 +210,17 @@ class MirrorWorld {
   ModelTransientStore fabric() const { return ModelTransientStore(*transient); }
 
   simulation::SimulatedDisk disk;
-  privatedata::PlayedChain chain{::common::Block().SerializeAsString()};
+  privatestore::PlayedChain chain{::common::Block().SerializeAsString()};
   std::optional<std::uint64_t> ledger_height;  // If set, the mirror cannot read the blocks from here on.
   std::uint64_t ledger_start = 0;              // The mirror takes this for the ledger's first block.
   std::size_t blocks_read = 0;
   std::uint64_t mirror_bytes = 0;  // The mirror takes this for the size of its files.
-  std::vector<privatedata::KeyRange> erased;
+  std::vector<privatestore::KeyRange> erased;
   std::function<void()> during_next_erasure;
   testing::KeptLog log;
   std::unique_ptr<base::KeyValueIndex> own;
   std::unique_ptr<base::KeyValueIndex> transient;
-  std::optional<TransientMirror> mirror;
+  std::optional<datafolder::TransientMirror> mirror;
   std::unique_ptr<base::KeyValueIndex> mirrored;
 
  private:
@@ -230,16 +230,16 @@ class MirrorWorld {
   }
   void UseIndex(base::KeyValueIndex& index) {
     gatherer_.reset();
-    pushed_.emplace(index, "mychannel", privatedata::PrivateDataLimits{});
-    gatherer_.emplace(index, "mychannel", testing::kOrg1, *pushed_, privatedata::PrivateDataLimits{});
+    pushed_.emplace(index, "mychannel", privatestore::PrivateDataLimits{});
+    gatherer_.emplace(index, "mychannel", testing::kOrg1, *pushed_, privatestore::PrivateDataLimits{});
   }
   base::Result<void> Failed(const base::Error& error) {
     gatherer_->Reload();
     return std::unexpected(error);
   }
 
-  std::optional<privatedata::TransientStore> pushed_;
-  std::optional<privatedata::Gatherer> gatherer_;
+  std::optional<privatestore::TransientStore> pushed_;
+  std::optional<privatestore::Gatherer> gatherer_;
 };
 
 }  // namespace grapevine::runtime

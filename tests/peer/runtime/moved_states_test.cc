@@ -43,7 +43,7 @@ class StoredFolderTest : public ::testing::Test {
     std::filesystem::copy(testing::TestData() / "data-folder-2", world_.folder / "data",
                           std::filesystem::copy_options::recursive);
   }
-  // Starts a peer, waits until it has judged all, and ends it.
+  // Starts a peer, waits until it has validated all, and ends it.
   void Run() {
     auto peer =
         RealPeer::Open({.loop = world_.manual_time, .workers = world_.workers, .files = disk_, .log = world_.log},
@@ -51,8 +51,8 @@ class StoredFolderTest : public ::testing::Test {
     ASSERT_TRUE(peer) << peer.error().message;
     const auto started = (*peer)->Start();
     ASSERT_TRUE(started) << started.error().message;
-    const follower::Follower* judged = (*peer)->FindChannel("mychannel")->follower();
-    EXPECT_TRUE(world_.AdvanceUntil([&] { return judged->height() == 22; }));
+    const committer::Committer* validated = (*peer)->FindChannel("mychannel")->committer();
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return validated->height() == 22; }));
   }
 
   test::PeerWorld world_;

@@ -19,7 +19,7 @@ using ordering::TestChannel;
 
 class RealOrderer : public ::testing::Test, public test::PeerWorld {
  public:
-  OrdererOptions Usual() const {
+  standalone::OrdererOptions Usual() const {
     const testnet::Organization& organization = TestChannel::network().orderer_organization();
     return {.msp_id = organization.msp_id,
             .msp = testnet::LocalMspFolder(organization, TestChannel::orderer()),
@@ -30,21 +30,21 @@ class RealOrderer : public ::testing::Test, public test::PeerWorld {
             .admin_listen_address = "127.0.0.1:0",
             .data_folder = (folder / "orderer").string()};
   }
-  base::Result<std::unique_ptr<Orderer>> OpenOrderer(OrdererOptions options) {
-    return Orderer::Open({.loop = manual_time, .workers = workers, .files = files, .log = log}, std::move(options));
+  base::Result<std::unique_ptr<standalone::Orderer>> OpenOrderer(standalone::OrdererOptions options) {
+    return standalone::Orderer::Open({.loop = manual_time, .workers = workers, .files = files, .log = log}, std::move(options));
   }
-  std::string RefusalOf(OrdererOptions options) {
+  std::string RefusalOf(standalone::OrdererOptions options) {
     const auto opened = OpenOrderer(std::move(options));
     return opened ? "opened" : opened.error().message;
   }
-  base::Result<std::string> JoinGenesis(Orderer& orderer) {
+  base::Result<std::string> JoinGenesis(standalone::Orderer& orderer) {
     std::optional<base::Result<std::string>> outcome;
     orderer.JoinChannel(base::Bytes(channel.blocks.genesis()), [&](auto joined) { outcome = std::move(joined); });
     loop.RunUntil([&] { return outcome.has_value(); }, test::kDeadline);
     return outcome.value();
   }
   // Sends one message without a client certificate, and waits for the first response.
-  std::unique_ptr<rpc::StreamProbe> Call(const Orderer& orderer, const char* method, const std::string& message) {
+  std::unique_ptr<rpc::StreamProbe> Call(const standalone::Orderer& orderer, const char* method, const std::string& message) {
     std::optional<base::Result<std::unique_ptr<base::Connection>>> dialled;
     const base::Handle dial =
         transport.Dial(orderer.endpoint(), test::kDeadline, [&](auto made) { dialled = std::move(made); });
@@ -70,7 +70,7 @@ class RealOrderer : public ::testing::Test, public test::PeerWorld {
 };
 
 TEST_F(RealOrderer, OrdersAndDeliversAndIsOpenedAgainAtOnceAtTheSameAddresses) {
-  OrdererOptions options = Usual();
+  standalone::OrdererOptions options = Usual();
   for (const std::uint64_t before : {1U, 2U, 3U}) {
     std::optional<ThrowawayData> unsynced;
     if (before == 2) unsynced.emplace();
@@ -107,7 +107,7 @@ TEST_F(RealOrderer, TheAdminPortServesOnlyClientsOfItsAuthorities) {
 }
 
 TEST_F(RealOrderer, WithoutTlsTheAdminPortGivesNoBlockUnderAForeignName) {
-  OrdererOptions options = Usual();
+  standalone::OrdererOptions options = Usual();
   options.admin_client_authorities.clear();
   const auto orderer = OpenOrderer(options).value();
   ASSERT_TRUE(JoinGenesis(*orderer));
@@ -123,7 +123,7 @@ TEST_F(RealOrderer, WithoutTlsTheAdminPortGivesNoBlockUnderAForeignName) {
 TEST_F(RealOrderer, SaysWhatKeepsItFromStarting) {
   const auto first = OpenOrderer(Usual()).value();
   EXPECT_THAT(RefusalOf(Usual()), ::testing::HasSubstr("data folder"));
-  OrdererOptions options = Usual();
+  standalone::OrdererOptions options = Usual();
   options.listen_address = first->endpoint();
   EXPECT_THAT(RefusalOf(options), ::testing::HasSubstr(first->endpoint()));
   options = Usual();

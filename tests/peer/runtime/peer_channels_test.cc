@@ -42,8 +42,8 @@ class PeerChannelsTest : public ::testing::Test {
   void WaitFor(const Outcomes&... outcomes) {
     ASSERT_TRUE(world_.Await([&] { return (outcomes->has_value() && ...); }));
   }
-  bool IsJudged(std::uint64_t height) {
-    return world_.AdvanceUntil([&] { return peer_->FindChannel("mychannel")->follower()->height() == height; });
+  bool IsValidated(std::uint64_t height) {
+    return world_.AdvanceUntil([&] { return peer_->FindChannel("mychannel")->committer()->height() == height; });
   }
 
   test::PeerWorld world_;
@@ -69,7 +69,7 @@ TEST_F(PeerChannelsTest, OfTwoWhoLeaveAtOnceOneDoes) {
   EXPECT_THAT(peer_->Channels(), IsEmpty());
 }
 
-TEST_F(PeerChannelsTest, LeavesAndJoinsAgainAndAgainAndJudgesOn) {
+TEST_F(PeerChannelsTest, LeavesAndJoinsAgainAndAgainAndValidatesOn) {
   WaitFor(Join());
   for (std::uint64_t number = 1; number < 6; ++number) {
     world_.Offer(*peer_, number, world_.blocks.Next());
@@ -78,7 +78,7 @@ TEST_F(PeerChannelsTest, LeavesAndJoinsAgainAndAgainAndJudgesOn) {
     const auto joined = Join();
     WaitFor(joined);
     ASSERT_TRUE(**joined) << (*joined)->error().message;
-    EXPECT_TRUE(IsJudged(number + 1));
+    EXPECT_TRUE(IsValidated(number + 1));
   }
   Restart();
   EXPECT_EQ(peer_->FindLedger("mychannel")->height(), 6U);
@@ -105,7 +105,7 @@ TEST_F(PeerChannelsTest, JoinsWhileTheNodeIsStoppedAndStartedAgain) {
   EXPECT_EQ(**joined, "mychannel");
   EXPECT_THAT(peer_->Channels(), ElementsAre("mychannel"));
   ASSERT_TRUE(peer_->Start());
-  EXPECT_TRUE(IsJudged(1));
+  EXPECT_TRUE(IsValidated(1));
 }
 
 TEST_F(PeerChannelsTest, MayEndWhileItJoinsAndWhileItLeaves) {

@@ -166,7 +166,7 @@ TEST_F(PeerCheckTest, TwoAddressesCannotBeOne) {
 // The configuration of a running node is checked before it is started again.
 TEST_F(PeerCheckTest, TheNodeThatRunsWithTheFolderIsNoError) {
   PosixFileSystem files;
-  const auto running = DataFolder::Open(files, folder_ / "data/below");
+  const auto running = datafolder::DataFolder::Open(files, folder_ / "data/below");
   ASSERT_TRUE(running) << running.error().message;
   const Listener listener;
   const auto lines = CheckWith([&](auto& c) { c.listen_address = fmt::format("127.0.0.1:{}", listener.port()); });

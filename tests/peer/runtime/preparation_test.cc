@@ -35,9 +35,9 @@ class PreparationTest : public FabricImportWorld {
  protected:
   // Returns the height of the only channel, or why it is not prepared.
   std::string Prepare(std::function<bool()> stop_asked = {}) {
-    const auto done = PrepareTakeOver(files_, options_, {.log = log_.logger(), .stop_asked = std::move(stop_asked)});
+    const auto done = datafolder::PrepareTakeOver(files_, options_, {.log = log_.logger(), .stop_asked = std::move(stop_asked)});
     if (!done) return done.error().message;
-    const PreparedChannel& one = done->at(0);
+    const datafolder::PreparedChannel& one = done->at(0);
     return one.error ? one.error->message : one.skipped.empty() ? std::to_string(one.height) : one.skipped;
   }
   // Gives the Fabric peer these of its blocks, three in each file, and then `torn` bytes of the next one.
@@ -62,38 +62,38 @@ class PreparationTest : public FabricImportWorld {
   // Makes the Fabric peer one that has joined after block 2, and has made a snapshot of `last_block`.
   void JoinFabricBySnapshot(std::size_t last_block) {
     SetFabricBlocks(0, last_block + 1);
-    PreparationOptions other = options_;
+    datafolder::PreparationOptions other = options_;
     other.to = world_.folder / "other";
-    ASSERT_TRUE(PrepareTakeOver(files_, other, {}));
-    const auto data = DataFolder::Open(files_, other.to).value();
+    ASSERT_TRUE(datafolder::PrepareTakeOver(files_, other, {}));
+    const auto data = datafolder::DataFolder::Open(files_, other.to).value();
     const auto blocks = data->OpenImport("mychannel", {}).value().store;
-    LevelDbStateFolder state = data->ImportState("mychannel");
+    datafolder::LevelDbStateFolder state = data->ImportState("mychannel");
     const auto builder =
-        follower::StateBuilder::Open(state, blocks->reader(), blocks->height(), "mychannel", {}).value();
+        committer::StateBuilder::Open(state, blocks->reader(), blocks->height(), "mychannel", {}).value();
     const fs::path snapshot = from_ / "snapshots/completed/mychannel" / std::to_string(last_block);
     fs::create_directories(snapshot);
-    ASSERT_TRUE(follower::WriteSnapshot(files_, snapshot, "mychannel", {},
+    ASSERT_TRUE(committer::WriteSnapshot(files_, snapshot, "mychannel", {},
                                         {blocks->reader(), builder->state(), blocks->height()}));
     SetFabricBlocks(3, kHeight);
-    ASSERT_TRUE(ledger::WriteChainStart(files_, ChainsFolder(from_) + "/mychannel",
+    ASSERT_TRUE(ledger::WriteChainStart(files_, datafolder::ChainsFolder(from_) + "/mychannel",
                                         {.first_block = 3, .previous_hash = View(2).header.Hash().ToString()}));
   }
   std::uint64_t TrustedHeight() {
-    const auto data = DataFolder::Open(files_, to_).value();
-    return follower::ReadTrustedHeight(data->OpenLedger("mychannel").value().store->reader()).value();
+    const auto data = datafolder::DataFolder::Open(files_, to_).value();
+    return committer::ReadTrustedHeight(data->OpenLedger("mychannel").value().store->reader()).value();
   }
   // Returns how many blocks a start would have to index, and to apply.
   std::pair<std::uint64_t, std::uint64_t> WorkOfTheStart() {
-    const auto data = DataFolder::Open(files_, to_).value();
+    const auto data = datafolder::DataFolder::Open(files_, to_).value();
     EXPECT_TRUE(data->UseRules("goleveldb"));
     const auto blocks = data->OpenLedger("mychannel").value().store;
     const auto builder =
-        follower::StateBuilder::Open(data->state("mychannel"), blocks->reader(), blocks->height(), "mychannel", {});
+        committer::StateBuilder::Open(data->state("mychannel"), blocks->reader(), blocks->height(), "mychannel", {});
     return {blocks->recovery().indexed_blocks, blocks->height() - builder.value()->chain().height};
   }
   std::uint64_t HeldSets() {
-    const auto data = DataFolder::Open(files_, to_).value();
-    privatedata::CommittedStore store(data->private_data(), "mychannel");
+    const auto data = datafolder::DataFolder::Open(files_, to_).value();
+    privatestore::CommittedStore store(data->private_data(), "mychannel");
     EXPECT_TRUE(store.Load());
     std::uint64_t held = 0;
     for (const auto& [collection, use] : store.uses()) held += use.held;
@@ -119,7 +119,7 @@ class PreparationTest : public FabricImportWorld {
   }
 
   std::vector<std::string> records_ = Records();
-  PreparationOptions options_{
+  datafolder::PreparationOptions options_{
       .from = from_, .to = to_, .organization = "Org1MSP", .state_database = "goleveldb", .min_free_bytes = 0};
 };
 
@@ -127,17 +127,17 @@ TEST_F(PreparationTest, LeavesNothingToTheStartAndChangesNothingOfTheRunningPeer
   const auto original = Original();
   const int lock = open((from_ / "ledgersData/fileLock/LOCK").c_str(), O_RDWR | O_CLOEXEC);
   ASSERT_EQ(flock(lock, LOCK_EX | LOCK_NB), 0);
-  EXPECT_TRUE(IsFabricPeerRunning(from_));
+  EXPECT_TRUE(datafolder::IsFabricPeerRunning(from_));
   EXPECT_EQ(Prepare(), "8");
   close(lock);
   EXPECT_EQ(HeldSets(), kImportedSets);
-  EXPECT_THAT(LeftOutRecords(files_, to_).Read().value()["mychannel"], HasSubstr("grapevine node import"));
+  EXPECT_THAT(datafolder::LeftOutRecords(files_, to_).Read().value()["mychannel"], HasSubstr("grapevine node import"));
   EXPECT_FALSE(fs::exists(BlockFile(to_, 0))) << "a node must not run with the copy";
 
   EXPECT_EQ(Import().value().ledgers.at(0).private_sets, 0U);
   EXPECT_EQ(files_.copied, 1U);
   EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
-  EXPECT_TRUE(LeftOutRecords(files_, to_).Read().value().empty());
+  EXPECT_TRUE(datafolder::LeftOutRecords(files_, to_).Read().value().empty());
   EXPECT_EQ(Prepare(), "8");
   EXPECT_TRUE(NodeHolds(kImportedSets));
   EXPECT_EQ(Original(), original);
@@ -145,8 +145,8 @@ TEST_F(PreparationTest, LeavesNothingToTheStartAndChangesNothingOfTheRunningPeer
 
 TEST_F(PreparationTest, ATakeOverDoesNotBelieveTheProgressOfAnEarlierLedger) {
   {
-    const auto folder = DataFolder::Open(files_, to_).value();
-    ASSERT_TRUE(privatedata::CommittedStore(folder->private_data(), "mychannel").WriteProgress({.next = 100}));
+    const auto folder = datafolder::DataFolder::Open(files_, to_).value();
+    ASSERT_TRUE(privatestore::CommittedStore(folder->private_data(), "mychannel").WriteProgress({.next = 100}));
   }
   ASSERT_TRUE(Import());
   EXPECT_TRUE(NodeHolds(kImportedSets));
@@ -172,7 +172,7 @@ TEST_F(PreparationTest, ContinuesALedgerThatWasTakenOverBefore) {
   SetFabricBlocks(0, 7, 100);
   EXPECT_EQ(Prepare(), "7");
   std::uint64_t continued = 0;
-  std::ifstream(ChainsFolder(to_) + "/mychannel/grapevine_continued_blocks") >> continued;
+  std::ifstream(datafolder::ChainsFolder(to_) + "/mychannel/grapevine_continued_blocks") >> continued;
   EXPECT_EQ(continued, 7U);
   EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
   SetFabricBlocks(0, kHeight);
@@ -188,27 +188,27 @@ TEST_F(PreparationTest, RequiresTheFabricPeersHeightIfItsNewerBlocksAreDamaged) 
   records_[4][500] ^= 1;
   SetFabricBlocks(0, kHeight);
   ASSERT_EQ(ErrorOfImport(), "");
-  const auto data = DataFolder::Open(files_, to_).value();
+  const auto data = datafolder::DataFolder::Open(files_, to_).value();
   EXPECT_EQ(data->OpenLedger("mychannel").value().store->height(), 4U);
   EXPECT_EQ(data->ResetHeight("mychannel"), kHeight);
 }
 
 TEST_F(PreparationTest, ContinuesNoLedgerOfAnotherChainOrAfterARollback) {
   ASSERT_EQ(ErrorOfImport(), "");
-  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->RollBack("mychannel", 3));
+  ASSERT_TRUE(datafolder::DataFolder::Open(files_, to_).value()->RollBack("mychannel", 3));
   EXPECT_THAT(Prepare(), HasSubstr("rolled back"));
   ASSERT_EQ(ErrorOfImport(), "");
-  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->ForgetResetHeight("mychannel"));
+  ASSERT_TRUE(datafolder::DataFolder::Open(files_, to_).value()->ForgetResetHeight("mychannel"));
   ASSERT_EQ(ErrorOfImport(), "");
   EXPECT_EQ(WorkOfTheStart().second, 4U);
 
   fs::remove_all(to_);
   const base::Bytes genesis(world_.blocks.genesis());
   ASSERT_FALSE(
-      DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->Append({&genesis, 1}).error);
+      datafolder::DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->Append({&genesis, 1}).error);
   EXPECT_THAT(Prepare(), HasSubstr("another chain"));
   ASSERT_EQ(ErrorOfImport(), "");
-  EXPECT_EQ(DataFolder::Open(files_, to_).value()->ResetHeight("mychannel"), 0U);
+  EXPECT_EQ(datafolder::DataFolder::Open(files_, to_).value()->ResetHeight("mychannel"), 0U);
 }
 
 TEST_F(PreparationTest, BeginsAgainAfterARollbackAndForAnotherChain) {
@@ -233,7 +233,7 @@ TEST_F(PreparationTest, BeginsAgainAfterARollbackAndForAnotherChain) {
 TEST_F(PreparationTest, KeepsThePrivateDataOfAnEarlierLedger) {
   ASSERT_EQ(ErrorOfImport(), "");
   ASSERT_TRUE(NodeHolds(kImportedSets));
-  fs::remove_all(ChainsFolder(to_) + "/mychannel");
+  fs::remove_all(datafolder::ChainsFolder(to_) + "/mychannel");
   ASSERT_EQ(Prepare(), "8");
   SetFabricBlocks(0, 2);
   ASSERT_EQ(Prepare(), "2");
@@ -277,7 +277,7 @@ TEST_F(PreparationTest, UsesNoStateOrPositionOfACopyThatWasRemoved) {
   Change("pvtdataStore", key + "x", value);
   SetFabricBlocks(0, 5);
   ASSERT_EQ(Prepare(), "5");
-  fs::remove_all(ChainsFolder(to_) + "/mychannel_importing");
+  fs::remove_all(datafolder::ChainsFolder(to_) + "/mychannel_importing");
   Change("pvtdataStore", key, value);
   SetFabricBlocks(0, kHeight);
   ASSERT_GT(Import().value().ledgers.at(0).private_sets, 0U);
@@ -286,7 +286,7 @@ TEST_F(PreparationTest, UsesNoStateOrPositionOfACopyThatWasRemoved) {
 }
 
 TEST_F(PreparationTest, NamesACollectionThatWillRefuseUntilTheFabricPeerHasItsData) {
-  const auto incomplete = [&] { return PrepareTakeOver(files_, options_, {}).value().at(0).needs.value().incomplete; };
+  const auto incomplete = [&] { return datafolder::PrepareTakeOver(files_, options_, {}).value().at(0).needs.value().incomplete; };
   const auto [key, value] = LastFabricSet();
   Change("pvtdataStore", key, std::nullopt);
   EXPECT_EQ(incomplete().size(), 1U);
@@ -297,9 +297,9 @@ TEST_F(PreparationTest, NamesACollectionThatWillRefuseUntilTheFabricPeerHasItsDa
 TEST_F(PreparationTest, TheCheckNamesTheCollectionsOfTheFabricPeersMissingSets) {
   config::Configuration configuration;
   configuration.shared_folder = from_;
-  configuration.data_folder = OwnPartOf(from_);
+  configuration.data_folder = datafolder::OwnPartOf(from_);
   const auto check = [&](const char* scratch) {
-    return CheckMissingPrivateData(files_, configuration, (world_.folder / scratch).string());
+    return datafolder::CheckMissingPrivateData(files_, configuration, (world_.folder / scratch).string());
   };
   EXPECT_TRUE(check("first").empty());
   using namespace std::string_literals;
@@ -313,8 +313,8 @@ TEST_F(PreparationTest, ErasesRemovedPrivateDataFromTheDisk) {
   Change("pvtdataStore", LastFabricSet().first + "x", "\x12\x10" + secret);
   ASSERT_EQ(Prepare(), "8");
   EXPECT_FALSE(IsInOwnFiles(secret));
-  const auto data = DataFolder::Open(files_, to_).value();
-  privatedata::CommittedStore store(data->private_data(), "mychannel");
+  const auto data = datafolder::DataFolder::Open(files_, to_).value();
+  privatestore::CommittedStore store(data->private_data(), "mychannel");
   ASSERT_TRUE(store.Load());
   EXPECT_FALSE(TakeGarbage(store)) << "the next round would compact it again";
 }
@@ -325,13 +325,13 @@ TEST_F(PreparationTest, GivesTheDiskBackToTheFabricPeer) {
   SetFabricBlocks(0, kHeight);
   files_.full_at = "blockfile_000002";
   EXPECT_THAT(Prepare(), HasSubstr("so the copy is removed: enlarge the volume; it needs about 1 MB"));
-  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+  EXPECT_TRUE(fs::is_empty(datafolder::ChainsFolder(to_)));
   EXPECT_FALSE(fs::exists(to_ / "ledgersData/stateLeveldb/mychannel"));
   files_.full_at.clear();
   ASSERT_EQ(Prepare(), "8");
   options_.min_free_bytes = std::numeric_limits<std::uint64_t>::max();
   EXPECT_THAT(Prepare(), HasSubstr("so the copy is removed"));
-  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+  EXPECT_TRUE(fs::is_empty(datafolder::ChainsFolder(to_)));
   EXPECT_EQ(HeldSets(), 0U);
 }
 
@@ -339,7 +339,7 @@ TEST_F(PreparationTest, ACompressedCopyIsContinuedTakenOverAndRolledBack) {
   for (const std::size_t height : {5U, 7U}) {
     SetFabricBlocks(0, height);
     const auto original = Original();
-    EXPECT_EQ(PrepareTakeOver(files_, options_, {.compress = true}).value().at(0).height, height);
+    EXPECT_EQ(datafolder::PrepareTakeOver(files_, options_, {.compress = true}).value().at(0).height, height);
     EXPECT_TRUE(Original() == original);
   }
   SetFabricBlocks(0, kHeight);
@@ -348,7 +348,7 @@ TEST_F(PreparationTest, ACompressedCopyIsContinuedTakenOverAndRolledBack) {
     EXPECT_TRUE(!fs::exists(BlockFile(to_, file)) && fs::exists(BlockFile(to_, file) + ".zst")) << file;
   }
   EXPECT_TRUE(NodeHolds(kImportedSets));
-  const auto data = DataFolder::Open(files_, to_).value();
+  const auto data = datafolder::DataFolder::Open(files_, to_).value();
   ASSERT_TRUE(data->RollBack("mychannel", 1));
   EXPECT_EQ(data->OpenLedger("mychannel").value().store->height(), 2U);
 }
@@ -359,7 +359,7 @@ TEST_F(PreparationTest, NamesTheBlockWithAWrongCommitHash) {
   EXPECT_THAT(Prepare(), HasSubstr("block 5 has the commit hash 6e6f, but its valid transactions give"));
 
   // The message advises this.
-  ASSERT_TRUE(fs::remove(ChainsFolder(to_) + "/mychannel_importing/" + follower::kTrustedBlocksNote));
+  ASSERT_TRUE(fs::remove(datafolder::ChainsFolder(to_) + "/mychannel_importing/" + committer::kTrustedBlocksNote));
   EXPECT_EQ(Prepare(), "8");
   ASSERT_EQ(ErrorOfImport(), "");
   EXPECT_EQ(TrustedHeight(), 0U);
@@ -370,14 +370,14 @@ TEST_F(PreparationTest, TakesOverAChannelThatWasJoinedFromASnapshot) {
   EXPECT_EQ(Prepare(), "8");
   ASSERT_EQ(Import().value().ledgers.at(0).left_out, "");
   EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
-  EXPECT_EQ(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->first_block(), 3U);
-  EXPECT_THAT(DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5).error().message, HasSubstr("too early"));
+  EXPECT_EQ(datafolder::DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->first_block(), 3U);
+  EXPECT_THAT(datafolder::DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5).error().message, HasSubstr("too early"));
   EXPECT_GT(HeldSets(), 0U);
   const auto peer = world_.Start(world_.Options(0, 0, "data"));
   const auto& data = *peer->FindChannel("mychannel")->private_data();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return data.gathered_to() == kHeight; }));
   EXPECT_EQ(data.health().missing(), 0U);
-  const follower::JudgedBlocks blocks = peer->FindChannel("mychannel")->follower()->blocks();
+  const committer::ValidatedBlocks blocks = peer->FindChannel("mychannel")->committer()->blocks();
   EXPECT_EQ(blocks.first_block(), 3U);
   std::size_t writes = 0;
   for (std::size_t number = 3; number < kHeight; ++number) {
@@ -407,14 +407,14 @@ TEST_F(PreparationTest, TakesASnapshotOfTheLastBlockAndTheBlocksThatFollow) {
 
 TEST_F(PreparationTest, CountsASnapshotAndItsStateUntilItIsCopied) {
   JoinFabricBySnapshot(5);
-  const auto need = [&] { return EstimateDiskNeed(files_, from_, to_, {"mychannel"}, "").least_bytes; };
+  const auto need = [&] { return datafolder::EstimateDiskNeed(files_, from_, to_, {"mychannel"}, "").least_bytes; };
   const fs::path state = from_ / "snapshots/completed/mychannel/5/public_state.data";
   const std::uint64_t size = fs::file_size(state);
-  const std::uint64_t large = FreeBytesFor(from_);
+  const std::uint64_t large = datafolder::FreeBytesFor(from_);
   fs::resize_file(state, large);  // The file is sparse.
   EXPECT_GE(need(), 2 * large);
   ASSERT_THAT(Prepare(), HasSubstr("it needs about"));
-  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+  EXPECT_TRUE(fs::is_empty(datafolder::ChainsFolder(to_)));
   fs::resize_file(state, size);
   ASSERT_EQ(Prepare(), "8");
   EXPECT_EQ(need(), 0U);
@@ -424,16 +424,16 @@ TEST_F(PreparationTest, LeavesOutAChannelWhoseSnapshotIsDamagedOrWhichWasDismiss
   JoinFabricBySnapshot(2);
   std::ofstream(from_ / "snapshots/completed/mychannel/2/public_state.data", std::ios::app) << "x";
   EXPECT_THAT(Import().value().ledgers.at(0).left_out, HasSubstr("its snapshot is damaged"));
-  ASSERT_TRUE(LeftOutRecords(files_, to_).Dismiss("mychannel"));
+  ASSERT_TRUE(datafolder::LeftOutRecords(files_, to_).Dismiss("mychannel"));
   EXPECT_THAT(Import().value().ledgers.at(0).left_out, HasSubstr("was dismissed"));
-  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+  EXPECT_TRUE(fs::is_empty(datafolder::ChainsFolder(to_)));
 }
 
 TEST_F(PreparationTest, JoiningAChannelThatWasLeftOutImportsItsPrivateData) {
   JoinFabricBySnapshot(kHeight - 1);
   fs::rename(from_ / "snapshots/completed/mychannel/7", world_.folder / "snapshot");
-  const auto shared = SharedFolder::TakeOver(files_, from_, "Org1MSP", {}).value();
-  RealPeerOptions options = world_.Options(0, 0, OwnPartOf("fabric"));
+  const auto shared = datafolder::SharedFolder::TakeOver(files_, from_, "Org1MSP", {}).value();
+  RealPeerOptions options = world_.Options(0, 0, datafolder::OwnPartOf("fabric"));
   shared->Attach(options.hooks);
   auto peer = world_.Start(std::move(options));
   std::optional<base::Result<std::string>> joined;
@@ -449,30 +449,30 @@ TEST_F(PreparationTest, JoiningAChannelThatWasLeftOutImportsItsPrivateData) {
 TEST_F(PreparationTest, TheCheckNamesWhatIsLeftOutAndTheDiskSpace) {
   config::Configuration configuration;
   configuration.shared_folder = from_;
-  configuration.data_folder = OwnPartOf(from_);
+  configuration.data_folder = datafolder::OwnPartOf(from_);
   const auto findings = [&] {
     std::string text;
-    for (const auto& one : CheckTakeOver(files_, configuration))
+    for (const auto& one : datafolder::CheckTakeOver(files_, configuration))
       text += ToString(one.severity) + (" " + one.rule + "\n");
     return text;
   };
   EXPECT_THAT(findings(), ::testing::StartsWith("note taking over mychannel needs about 1 MB of disk space"));
   JoinFabricBySnapshot(4);
   EXPECT_THAT(findings(), HasSubstr("with the blocks from 3 on"));
-  fs::resize_file(BlockFile(from_, 1), FreeBytesFor(from_) * 2);  // The file is sparse.
+  fs::resize_file(BlockFile(from_, 1), datafolder::FreeBytesFor(from_) * 2);  // The file is sparse.
   EXPECT_THAT(findings(), ::testing::ContainsRegex("(error|warning) taking over mychannel needs"))
       << "reflinks may help";
   fs::remove_all(from_ / "snapshots");
   EXPECT_EQ(findings(), "warning channel mychannel will be left out\n");
-  EXPECT_FALSE(fs::exists(OwnPartOf(from_)));
+  EXPECT_FALSE(fs::exists(datafolder::OwnPartOf(from_)));
 }
 
 TEST_F(PreparationTest, BlocksThatAreFetchedAgainAreNotTrusted) {
   ASSERT_EQ(ErrorOfImport(), "");
-  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5));
+  ASSERT_TRUE(datafolder::DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5));
   const auto fetch = [&](std::size_t number) {
     const base::Bytes block(ledger::SerializeBlock(View(number)));
-    const auto data = DataFolder::Open(files_, to_).value();
+    const auto data = datafolder::DataFolder::Open(files_, to_).value();
     EXPECT_EQ(data->OpenLedger("mychannel").value().store->Append({&block, 1}).appended, 1U);
   };
   fetch(6);
@@ -480,13 +480,13 @@ TEST_F(PreparationTest, BlocksThatAreFetchedAgainAreNotTrusted) {
 
   // An earlier release, or an operator, cuts the files without a look at the record of trusted blocks.
   std::ofstream(BlockFile(to_, 0)) << records_[0] << records_[1] << records_[2] << records_[3] << records_[4];
-  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->RemoveDatabases());
+  ASSERT_TRUE(datafolder::DataFolder::Open(files_, to_).value()->RemoveDatabases());
   fetch(5);
   EXPECT_EQ(TrustedHeight(), 0U);
 }
 
 TEST_F(PreparationTest, BlocksThatGrapevineOnceStoredAreNotTrusted) {
-  std::ofstream(ChainsFolder(from_) + "/mychannel/" + ledger::kUnvalidatedMark) << "x";
+  std::ofstream(datafolder::ChainsFolder(from_) + "/mychannel/" + ledger::kUnvalidatedMark) << "x";
   SetSlot(5, 4, "\x0a\x02no");
   SetFabricBlocks(0, kHeight);
   EXPECT_EQ(Prepare(), "8");
@@ -495,7 +495,7 @@ TEST_F(PreparationTest, BlocksThatGrapevineOnceStoredAreNotTrusted) {
 }
 
 TEST_F(PreparationTest, ReplacesTheUnfinishedCopyOfAnEarlierRelease) {
-  const std::string folder = ChainsFolder(to_) + "/mychannel_importing";
+  const std::string folder = datafolder::ChainsFolder(to_) + "/mychannel_importing";
   fs::create_directories(folder);
   for (const std::uint64_t file : {0U, 1U}) std::ofstream(ledger::BlockFilePath(folder, file)) << records_[file];
   ASSERT_EQ(ErrorOfImport(), "");

@@ -97,7 +97,7 @@ TEST_F(PrivateDataTest, OfACollectionThatDoesNotExistIsRefused) {
   auto member = world_.Start(world_.Options(0, 1, "member"));
   for (RealPeer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   node::Channel* channel = keeper->FindChannel("mychannel");
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return channel->follower()->height() == 1; }));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return channel->committer()->height() == 1; }));
   for (int round = 0; round < 2; ++round) {
     const auto stored = Push(*member, *keeper, PushOf("tx", "42", {keeper->configuration().organization}));
     ASSERT_FALSE(stored);

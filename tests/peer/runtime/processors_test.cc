@@ -85,7 +85,7 @@ TEST(ProcessorUseTest, TheKeyOverridesWhatIsFound) {
 
 TEST(ProcessorUseTest, JobsFollowTheProcessorsAndReadingAheadHasABound) {
   const auto limits_for = [](std::size_t processors) {
-    follower::FollowerConfig scaled;
+    committer::CommitterConfig scaled;
     node::ScaleToProcessors(processors, scaled);
     return std::vector{scaled.max_jobs, scaled.max_ahead_bytes >> 20, node::MaxSearchJobs(processors)};
   };

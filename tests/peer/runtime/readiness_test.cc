@@ -75,7 +75,7 @@ TEST_F(PeerReadinessTest, TheMetricsFollowTheServingState) {
   };
   EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 1);
   EXPECT_EQ(gauge("serving"), 1);
-  peer_->FindChannel("mychannel")->follower()->SetDispute("another world state", 0);
+  peer_->FindChannel("mychannel")->committer()->SetDispute("another world state", 0);
   EXPECT_THAT(Reasons(), ElementsAre("channel mychannel: another world state"));
   EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 0);
   EXPECT_EQ(gauge("serving"), 0);

@@ -95,7 +95,7 @@ class RefusedUpdateTest : public ::testing::Test {
     return all;
   }
   std::uint64_t Sequence() const { return peer_->FindConfig("mychannel")->sequence(); }
-  ledger::ChainReport Verify() { return follower::VerifyStoredChain(world_.files, folder_, folder_ + "/none").value(); }
+  ledger::ChainReport Verify() { return committer::VerifyStoredChain(world_.files, folder_, folder_ + "/none").value(); }
 
   test::PeerWorld world_;
   testnet::BlockMaker forger_{world_.network, world_.UnreachableChannel()};
@@ -154,7 +154,7 @@ TEST_F(RefusedUpdateTest, AStepThatCannotBeReadIsATroubleUntilItIsChecked) {
   const std::string update = ValidUpdate(forger_);
   RestartWithUnreadableStep(before, update, forger_.Next());
   EXPECT_TRUE(world_.AdvanceUntil([&] { return !Troubles().contains("not all checked"); }, std::chrono::minutes(2)));
-  EXPECT_TRUE(std::filesystem::exists(folder_ + "/" + follower::kCheckedConfigNote));
+  EXPECT_TRUE(std::filesystem::exists(folder_ + "/" + committer::kCheckedConfigNote));
 }
 
 TEST_F(RefusedUpdateTest, AnInvalidUpdateBehindSuchAStepStopsTheChannelOnceItIsRead) {
@@ -171,8 +171,8 @@ TEST_F(RefusedUpdateTest, TheUpdatesThatAFabricPeerHasCheckedAreNotCheckedAgain)
   ASSERT_TRUE(world_.Reaches(*peer_, 2));
   const ledger::BlockReader blocks = peer_->FindLedger("mychannel")->reader();
   const base::Bytes stored = blocks.Read(1).value();
-  ASSERT_TRUE(blocks.WriteNote(follower::kTrustedBlocksNote,
-                               follower::DescribeTrustedBlocks(ledger::ParseBlock(stored).value())));
+  ASSERT_TRUE(blocks.WriteNote(committer::kTrustedBlocksNote,
+                               committer::DescribeTrustedBlocks(ledger::ParseBlock(stored).value())));
   StoreUnchecked({ValidUpdate(forger_)});
   Restart();
   EXPECT_EQ(Sequence(), 2U);
@@ -215,21 +215,21 @@ TEST_F(RefusedUpdateTest, ABlockThatNamesNoConfigurationBlockStopsNeitherTheChan
     const std::string update = ValidUpdate(world_.blocks);
     offer(update);
     Restart();
-    EXPECT_EQ(peer_->FindLedger("mychannel")->reader().ReadNote(follower::kCheckedConfigNote).value_or(""),
+    EXPECT_EQ(peer_->FindLedger("mychannel")->reader().ReadNote(committer::kCheckedConfigNote).value_or(""),
               base::ToHex(msp::Block(base::Bytes(update)).hash()));
   }
 }
 
 // A take-over of a peer that has joined from a snapshot gives such a ledger. This snapshot is of block 10.
 TEST_F(RefusedUpdateTest, ASnapshotIsNoPredecessorOfTheBlocksThatItCovers) {
-  const auto data = DataFolder::Open(world_.files, world_.folder / "taken").value();
+  const auto data = datafolder::DataFolder::Open(world_.files, world_.folder / "taken").value();
   const msp::Block genesis{base::Bytes(forger_.genesis())};
   auto opened = data->OpenLedger("mychannel", {.first_block = 1, .previous_hash = genesis.hash()}).value();
   const base::Bytes update(ValidUpdate(forger_));
   ASSERT_FALSE(opened.store->Append(std::span(&update, 1)).error);
   const std::string snapped = grapevine::testing::TestData() / "data-folder-2/ledgersData/chains/chains/snapped";
-  const auto checked = follower::CheckStoredConfigs(
-      *opened.store, update, follower::SnapshotSource{.files = &world_.files, .folder = SnapshotFolderOf(snapped)});
+  const auto checked = committer::CheckStoredConfigs(
+      *opened.store, update, committer::SnapshotSource{.files = &world_.files, .folder = datafolder::SnapshotFolderOf(snapped)});
   EXPECT_TRUE(checked) << checked.error().message;
 }
 

@@ -25,15 +25,15 @@ class ResetWatchTest : public ::testing::Test {
   test::PeerWorld world_;
   std::unique_ptr<RealPeer> peer_ = world_.Start(world_.Options(0, 0, "peer"));
   const std::filesystem::path mark_ = world_.folder / "marks/ledgersData/chains/chains/mychannel/__preResetHeight";
-  std::unique_ptr<DataFolder> marks_ = DataFolder::Open(world_.files, world_.folder / "marks").value();
+  std::unique_ptr<datafolder::DataFolder> marks_ = datafolder::DataFolder::Open(world_.files, world_.folder / "marks").value();
   ResetWatch watch_{*peer_};
 };
 
 TEST_F(ResetWatchTest, EndsWhenTheLedgerHasTheBlocksThatItHad) {
   EXPECT_FALSE(watch_.is_over());
   world_.Offer(*peer_, 1, world_.blocks.Next());
-  const follower::Follower* judged = peer_->FindChannel("mychannel")->follower();
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return judged->height() == 2; }));
+  const committer::Committer* validated = peer_->FindChannel("mychannel")->committer();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return validated->height() == 2; }));
   EXPECT_FALSE(watch_.is_over());
   EXPECT_TRUE(std::filesystem::exists(mark_));
   world_.Offer(*peer_, 2, world_.blocks.Next());

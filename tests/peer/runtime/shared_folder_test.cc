@@ -44,12 +44,12 @@ class SharedFolderTest : public ::testing::Test {
 
   SharedFolderTest() { fs::copy(testing::TestData() / "fabric-folder", folder_, fs::copy_options::recursive); }
 
-  base::Result<std::unique_ptr<SharedFolder>> TakeOver() {
-    return SharedFolder::TakeOver(world_.files, folder_.string(), "Org1MSP", base::Logger(&world_.log, "node"));
+  base::Result<std::unique_ptr<datafolder::SharedFolder>> TakeOver() {
+    return datafolder::SharedFolder::TakeOver(world_.files, folder_.string(), "Org1MSP", base::Logger(&world_.log, "node"));
   }
-  // Runs the node until it has judged all blocks, and returns how many private sets it holds and how many wait.
-  std::pair<std::uint64_t, std::uint64_t> RunNode(SharedFolder* attached = nullptr) {
-    RealPeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+  // Runs the node until it has validated all blocks, and returns how many private sets it holds and how many wait.
+  std::pair<std::uint64_t, std::uint64_t> RunNode(datafolder::SharedFolder* attached = nullptr) {
+    RealPeerOptions options = world_.Options(0, 0, datafolder::OwnPartOf("shared"));
     if (attached != nullptr) attached->Attach(options.hooks);
     const auto peer = world_.Start(std::move(options));
     const auto& data = *peer->FindChannel("mychannel")->private_data();
@@ -71,10 +71,10 @@ class SharedFolderTest : public ::testing::Test {
     ASSERT_TRUE(TakeOver());
     fs::remove_all(folder_ / "ledgersData");
   }
-  std::vector<FabricLedger> FabricLedgers() {
+  std::vector<datafolder::FabricLedger> FabricLedgers() {
     const fs::path scratch = world_.folder / "scratch";
     fs::remove_all(scratch);
-    return FabricFolder::Open(world_.files, folder_.string(), scratch.string()).value()->Ledgers().value();
+    return datafolder::FabricFolder::Open(world_.files, folder_.string(), scratch.string()).value()->Ledgers().value();
   }
   std::unique_ptr<LevelDbIndex> OpenTransientStore() { return LevelDbIndex::Open(folder_ / "transientstore").value(); }
   std::map<std::string, std::string> TransientEntries(char kind) {
@@ -94,14 +94,14 @@ TEST_F(SharedFolderTest, AFabricPeerThatHasEverythingIsGivenNothing) {
     EXPECT_TRUE(TransientEntries('P').empty());
     EXPECT_EQ(FabricLedgers().at(0).height, kBlocks);
   }
-  EXPECT_TRUE(fs::equivalent(folder_ / "lifecycle/chaincodes", OwnPartOf(folder_) + "/lifecycle/chaincodes"));
+  EXPECT_TRUE(fs::equivalent(folder_ / "lifecycle/chaincodes", datafolder::OwnPartOf(folder_) + "/lifecycle/chaincodes"));
 }
 
 TEST_F(SharedFolderTest, AFabricPeerGetsTheChannelAndThePrivateDataThatItLacks) {
   ForgetFabricPeer();
   for (int turn = 0; turn < 2; ++turn) {
     EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL)) << "what the node has given does not come back";
-    const std::vector<FabricLedger> ledgers = FabricLedgers();
+    const std::vector<datafolder::FabricLedger> ledgers = FabricLedgers();
     ASSERT_EQ(ledgers.size(), 1U);
     EXPECT_TRUE(fs::exists(folder_ / "ledgersData/fileLock/CURRENT"));
     EXPECT_EQ(std::tie(ledgers[0].channel, ledgers[0].obstacle, ledgers[0].height), std::tuple("mychannel", "", 1U));
@@ -119,7 +119,7 @@ TEST_F(SharedFolderTest, ANodeThatIsKilledHasGivenEverythingBack) {
 TEST_F(SharedFolderTest, AChannelIsGivenBackWhenItIsJoined) {
   fs::remove_all(folder_);
   const auto shared = TakeOver().value();
-  RealPeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+  RealPeerOptions options = world_.Options(0, 0, datafolder::OwnPartOf("shared"));
   shared->Attach(options.hooks);
   const auto peer = world_.Start(std::move(options));
   ASSERT_EQ(world_.Join(*peer, world_.blocks.genesis()), "mychannel");
@@ -129,19 +129,19 @@ TEST_F(SharedFolderTest, AChannelIsGivenBackWhenItIsJoined) {
 
 TEST_F(SharedFolderTest, APausedChannelIsGivenBack) {
   Turn();
-  ASSERT_TRUE(DataFolder::Open(world_.files, OwnPartOf(folder_)).value()->Pause("mychannel"));
+  ASSERT_TRUE(datafolder::DataFolder::Open(world_.files, datafolder::OwnPartOf(folder_)).value()->Pause("mychannel"));
   fs::remove_all(folder_ / "ledgersData");
   ASSERT_TRUE(TakeOver());
   EXPECT_EQ(FabricLedgers().at(0).height, 1U);
   EXPECT_EQ(TransientEntries('P').size(), kHeldSets);
   std::vector<std::string> warnings;
-  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), true);
+  ASSERT_EQ(datafolder::SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), true);
   for (const char kind : {'G', 'P', 'T', 'H'}) EXPECT_EQ(TransientEntries(kind).size(), 0U) << kind;
 }
 
 TEST_F(SharedFolderTest, AChannelThatCannotBeGivenBackIsNamedAtTheStartAndFailsTheStop) {
   Turn();
-  ASSERT_EQ(UnjoinFabricPeer(folder_, "mychannel"), true);
+  ASSERT_EQ(datafolder::UnjoinFabricPeer(folder_, "mychannel"), true);
   const auto shared = TakeOver().value();
   EXPECT_THAT(world_.log.lines.back(), HasSubstr("mychannel: a Fabric peer cannot go on with this folder"));
   EXPECT_THAT(shared->GiveBack().error().message, HasSubstr("would not find everything of channel mychannel"));
@@ -173,7 +173,7 @@ TEST_F(SharedFolderTest, WhatIsEndorsedAndNotCommittedGoesBothWays) {
   for (const char* tx_id : {"tx", "damaged"}) batch.Put("mychannel\0T\0"s + tx_id + "\0uuid\0\1\10"s, "");
   ASSERT_TRUE(OpenTransientStore()->Write(batch, false));
   for (int turn = 0; turn < 3; ++turn) {
-    if (turn == 2) fs::remove_all(OwnPartOf(folder_));  // The operator begins the take-over afresh.
+    if (turn == 2) fs::remove_all(datafolder::OwnPartOf(folder_));  // The operator begins the take-over afresh.
     EXPECT_EQ(Turn(), std::pair(kHeldSets, 1UL));
     EXPECT_THAT(TransientEntries('P'),
                 ElementsAre(Pair(StartsWith("mychannel\0P\0tx\0grapevine-"s), '\0' + entry.SerializeAsString())));
@@ -182,16 +182,16 @@ TEST_F(SharedFolderTest, WhatIsEndorsedAndNotCommittedGoesBothWays) {
 
 TEST_F(SharedFolderTest, PrivateDataThatTheFabricPeerHasGotMeanwhileIsTakenOver) {
   ASSERT_TRUE(TakeOver());
-  fs::remove_all(OwnPartOf(folder_) + "/grapevine/private_data");
+  fs::remove_all(datafolder::OwnPartOf(folder_) + "/grapevine/private_data");
   EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL));
 }
 
 TEST_F(SharedFolderTest, AChannelThatWasUnjoinedDoesNotComeBack) {
-  EXPECT_EQ(UnjoinFabricPeer(folder_, "other"), false);
-  EXPECT_EQ(UnjoinFabricPeer(folder_, "mychannel"), true);
-  EXPECT_EQ(UnjoinFabricPeer(folder_, "mychannel"), false);
+  EXPECT_EQ(datafolder::UnjoinFabricPeer(folder_, "other"), false);
+  EXPECT_EQ(datafolder::UnjoinFabricPeer(folder_, "mychannel"), true);
+  EXPECT_EQ(datafolder::UnjoinFabricPeer(folder_, "mychannel"), false);
   ASSERT_TRUE(TakeOver());
-  EXPECT_FALSE(fs::exists(OwnPartOf(folder_) + "/ledgersData/chains/chains/mychannel"));
+  EXPECT_FALSE(fs::exists(datafolder::OwnPartOf(folder_) + "/ledgersData/chains/chains/mychannel"));
   EXPECT_THAT(world_.log.lines, ElementsAre());
 }
 
@@ -211,7 +211,7 @@ TEST_F(SharedFolderTest, TheFirstStartWithoutTheNodesPartImportsTheCopiedSets) {
   ForgetFabricPeer();
   Turn();
   const fs::path blocks = "ledgersData/chains/chains/mychannel/blockfile_000000";
-  fs::remove_all(OwnPartOf(folder_));
+  fs::remove_all(datafolder::OwnPartOf(folder_));
   // The node takes these blocks over, instead of fetching them.
   fs::copy_file(testing::TestData() / "fabric-folder" / blocks, folder_ / blocks, fs::copy_options::overwrite_existing);
   EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL));
@@ -220,7 +220,7 @@ TEST_F(SharedFolderTest, TheFirstStartWithoutTheNodesPartImportsTheCopiedSets) {
 TEST_F(SharedFolderTest, ALedgerThatBeginsLaterKeepsWhatTheFabricPeerNeeds) {
   ForgetFabricPeer();
   Turn();
-  const std::string blocks = ChainsFolder(OwnPartOf(folder_)) + "/mychannel";
+  const std::string blocks = datafolder::ChainsFolder(datafolder::OwnPartOf(folder_)) + "/mychannel";
   fs::remove(blocks + "/blockfile_000000");
   ASSERT_TRUE(ledger::WriteChainStart(world_.files, blocks, {kBlocks, std::string(32, 'h')}));
   EXPECT_TRUE(TakeOver().value()->GiveBack());
@@ -241,20 +241,20 @@ TEST_F(SharedFolderTest, UnjoiningErasesTheChannelFromTheFabricPeersFilesOrSaysW
     ASSERT_TRUE(open(name)->Write({{{"mychannel\0key"s, secret}, {"mychannel2\0key"s, "kept"}}}, true));
   }
   std::vector<std::string> warnings;
-  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), true);
+  ASSERT_EQ(datafolder::SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), true);
   for (const auto& file : fs::recursive_directory_iterator(folder_)) {
     EXPECT_FALSE(ReadFile(file.path(), "a file").value_or("").contains(secret)) << file;
   }
   for (const char* name : databases) EXPECT_EQ(open(name)->Get("mychannel2\0key"s).value(), "kept");
   std::ofstream(folder_ / "ledgersData/stateLeveldb/CURRENT") << "damaged";
   warnings.clear();
-  EXPECT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), false);
+  EXPECT_EQ(datafolder::SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), false);
   EXPECT_THAT(warnings, ElementsAre(HasSubstr("stateLeveldb' may still have private values"), HasSubstr("CouchDB")));
 }
 
 TEST_F(SharedFolderTest, ARunningNodeTellsWhenTheFabricPeersStoresHaveNoRemovedValue) {
   const auto shared = TakeOver().value();
-  RealPeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+  RealPeerOptions options = world_.Options(0, 0, datafolder::OwnPartOf("shared"));
   shared->Attach(options.hooks);
   const auto peer = world_.Start(std::move(options));
   const auto is_pending = [&] {
@@ -268,9 +268,9 @@ TEST_F(SharedFolderTest, ARunningNodeTellsWhenTheFabricPeersStoresHaveNoRemovedV
 TEST_F(SharedFolderTest, OtherUsersLoseTheirRightsToTheStoresAndTheGroupKeepsItsOwn) {
   ASSERT_TRUE(TakeOver());
   EXPECT_EQ(fs::status(folder_ / "transientstore").permissions() & fs::perms::others_all, fs::perms::none);
-  const std::vector<fs::path> stores{folder_ / "ledgersData", folder_ / "transientstore", OwnPartOf(folder_)};
+  const std::vector<fs::path> stores{folder_ / "ledgersData", folder_ / "transientstore", datafolder::OwnPartOf(folder_)};
   for (const fs::path& store : stores) fs::permissions(store, fs::perms::all);
-  CloseStoresToOthers(folder_, base::Logger(&world_.log, "node"));
+  datafolder::CloseStoresToOthers(folder_, base::Logger(&world_.log, "node"));
   for (const fs::path& store : stores) {
     EXPECT_EQ(fs::status(store).permissions(), fs::perms::owner_all | fs::perms::group_all) << store;
   }
@@ -278,16 +278,16 @@ TEST_F(SharedFolderTest, OtherUsersLoseTheirRightsToTheStoresAndTheGroupKeepsIts
 
 TEST_F(SharedFolderTest, AFabricPeerThatWasStartedOnTheNodesOwnFolderIsNoObstacleUnlessItHasJoinedAChannel) {
   const fs::path own = world_.folder / "own";
-  ASSERT_TRUE(DataFolder::Open(world_.files, own));
+  ASSERT_TRUE(datafolder::DataFolder::Open(world_.files, own));
   const auto put = [&](const char* key) {
     return LevelDbIndex::Open(own / "ledgersData/ledgerProvider").value()->Write({{{key, "2.0"}}}, true);
   };
   ASSERT_TRUE(put("f"));
-  EXPECT_FALSE(CheckDataFolder(own).obstacle);
-  EXPECT_TRUE(DataFolder::Open(world_.files, own));
+  EXPECT_FALSE(datafolder::CheckDataFolder(own).obstacle);
+  EXPECT_TRUE(datafolder::DataFolder::Open(world_.files, own));
   ASSERT_TRUE(put("smychannel"));
-  EXPECT_THAT(CheckDataFolder(own).obstacle.value().remedy, HasSubstr("move ledgersData/ledgerProvider"));
-  EXPECT_THAT(DataFolder::Open(world_.files, own).error().message, HasSubstr("has joined channels"));
+  EXPECT_THAT(datafolder::CheckDataFolder(own).obstacle.value().remedy, HasSubstr("move ledgersData/ledgerProvider"));
+  EXPECT_THAT(datafolder::DataFolder::Open(world_.files, own).error().message, HasSubstr("has joined channels"));
 }
 
 TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {
@@ -300,7 +300,7 @@ TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {
   ASSERT_EQ(flock(fabric, LOCK_EX | LOCK_NB), 0);
   EXPECT_THAT(TakeOver().error().message, HasSubstr("a Fabric peer runs there"));
   std::vector<std::string> warnings;
-  EXPECT_THAT(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings).error().message,
+  EXPECT_THAT(datafolder::SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings).error().message,
               HasSubstr("a Fabric peer runs there"));
   close(fabric);
 }
@@ -312,14 +312,14 @@ TEST_F(SharedFolderTest, WhatIsInTheFolderGoesBeforeTheKey) {
     return LoadConfiguration(world_.folder.string(), variables).value().reading.configuration;
   };
   EXPECT_EQ(load("false").data_folder, folder_);
-  EXPECT_EQ(load("true").data_folder, OwnPartOf(folder_));
-  EXPECT_EQ(load("true").admin_socket, OwnPartOf(folder_) + "/grapevine/admin.sock");
+  EXPECT_EQ(load("true").data_folder, datafolder::OwnPartOf(folder_));
+  EXPECT_EQ(load("true").admin_socket, datafolder::OwnPartOf(folder_) + "/grapevine/admin.sock");
   EXPECT_EQ(config::SnapshotsFolder(load("true")), folder_ / "snapshots");
-  fs::create_directory(OwnPartOf(folder_));
+  fs::create_directory(datafolder::OwnPartOf(folder_));
   EXPECT_EQ(load("false").shared_folder, folder_);
-  fs::create_directory(OwnPartOf(folder_) + "/grapevine");
+  fs::create_directory(datafolder::OwnPartOf(folder_) + "/grapevine");
   const ProcessEnvironment alone = {{"CORE_GRAPEVINE_SHAREDDATAFOLDER", "true"},
-                                    {"CORE_PEER_FILESYSTEMPATH", OwnPartOf(folder_)}};
+                                    {"CORE_PEER_FILESYSTEMPATH", datafolder::OwnPartOf(folder_)}};
   EXPECT_EQ(LoadConfiguration(world_.folder.string(), alone).value().reading.configuration.shared_folder, "");
   fs::create_directory(folder_ / "grapevine");
   EXPECT_EQ(load("true").data_folder, folder_);

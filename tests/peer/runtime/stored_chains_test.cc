@@ -26,7 +26,7 @@ std::size_t VerifyLedgersBelow(const std::filesystem::path& root) {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(root)) {
     if (!entry.path().filename().string().starts_with("blockfile_000000")) continue;
     const std::string folder = entry.path().parent_path();
-    const auto report = follower::VerifyStoredChain(files, folder, SnapshotFolderOf(folder)).value();
+    const auto report = committer::VerifyStoredChain(files, folder, datafolder::SnapshotFolderOf(folder)).value();
     for (const ledger::ChainProblem& problem : report.problems) ADD_FAILURE() << folder << ": " << problem.message;
     updates += static_cast<std::size_t>(
         std::ranges::count_if(report.config_blocks, [&](std::uint64_t number) { return number > report.first_block; }));
@@ -74,7 +74,7 @@ TEST(StoredChains, EveryChainOfSingleBlocksPasses) {
 TEST(StoredChains, TheSnapshotGivesTheFirstBlocksTheirConfiguration) {
   PosixFileSystem files;
   const std::string folder = grapevine::testing::TestData() / "data-folder-2/ledgersData/chains/chains/snapped";
-  const auto report = follower::VerifyStoredChain(files, folder, SnapshotFolderOf(folder)).value();
+  const auto report = committer::VerifyStoredChain(files, folder, datafolder::SnapshotFolderOf(folder)).value();
   EXPECT_GT(report.blocks, 0U);
   EXPECT_EQ(report.verified_signatures, report.blocks);
 }
@@ -84,9 +84,9 @@ TEST(StoredChains, DamagedMetadataOfTheSnapshotIsAProblemOfTheReport) {
   const std::string folder = grapevine::testing::TestData() / "data-folder-2/ledgersData/chains/chains/snapped";
   const test::ScratchFolder scratch;
   const std::string snapshot = scratch.path() / "snapshot";
-  std::filesystem::copy(SnapshotFolderOf(folder), snapshot);
+  std::filesystem::copy(datafolder::SnapshotFolderOf(folder), snapshot);
   std::filesystem::resize_file(snapshot + "/_snapshot_signable_metadata.json", 10);
-  const auto report = follower::VerifyStoredChain(files, folder, snapshot);
+  const auto report = committer::VerifyStoredChain(files, folder, snapshot);
   ASSERT_TRUE(report) << report.error().message;
   EXPECT_GT(report->blocks, 0U);
   ASSERT_EQ(report->problems.size(), 1U);

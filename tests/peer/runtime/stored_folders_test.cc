@@ -25,11 +25,11 @@ class StoredFolder : public ::testing::TestWithParam<Stored> {
   test::PeerWorld world_;
 };
 
-TEST_P(StoredFolder, OpensWholeAndItsTransactionsAreJudged) {
+TEST_P(StoredFolder, OpensWholeAndItsTransactionsAreValidated) {
   test::PeerWorld& world = world_;
   const auto copy = world.folder / "data";
   std::filesystem::copy(testing::TestData() / GetParam().folder, copy, std::filesystem::copy_options::recursive);
-  const auto incarnation = DataFolder::Open(world.files, copy.string()).value()->ReadIncarnation();
+  const auto incarnation = datafolder::DataFolder::Open(world.files, copy.string()).value()->ReadIncarnation();
   EXPECT_GT(incarnation.value(), 0U);
 
   const auto peer = world.Start(world.Options(0, 0, "data"));
@@ -39,8 +39,8 @@ TEST_P(StoredFolder, OpensWholeAndItsTransactionsAreJudged) {
   EXPECT_EQ(ledger.height(), GetParam().height);
   EXPECT_EQ(base::ToHex(ledger.current_hash()).substr(0, 8), GetParam().newest_hash);
   node::Channel* channel = peer->FindChannel("mychannel");
-  ASSERT_TRUE(world.AdvanceUntil([&] { return channel->status().judgement->height == GetParam().height; }));
-  EXPECT_EQ(channel->status().judgement->state, follower::FollowerState::kCurrent);
+  ASSERT_TRUE(world.AdvanceUntil([&] { return channel->status().validation->height == GetParam().height; }));
+  EXPECT_EQ(channel->status().validation->state, committer::CommitterState::kCurrent);
 }
 
 INSTANTIATE_TEST_SUITE_P(Formats, StoredFolder,

@@ -13,7 +13,7 @@ namespace grapevine::runtime {
 namespace {
 
 namespace fs = std::filesystem;
-using privatedata::CollectionUse;
+using privatestore::CollectionUse;
 using ::testing::Contains;
 using ::testing::HasSubstr;
 

@@ -72,22 +72,22 @@ TEST(TakeOverSyncTest, ACopyThatGrowsAndIsAdoptedLeavesNothingUnsynced) {
   const std::string from = folder.path() / "fabric";
   const std::string to = folder.path() / "data";
   const auto block_file = [](const std::string& root, std::uint64_t number) {
-    return ledger::BlockFilePath(ChainsFolder(root) + "/mychannel", number);
+    return ledger::BlockFilePath(datafolder::ChainsFolder(root) + "/mychannel", number);
   };
   std::filesystem::copy(original, from, std::filesystem::copy_options::recursive);
   std::filesystem::remove(block_file(from, 0));
   SyncCheckingFiles files;
   ledger::RecordReader reader(files.OpenForRead(block_file(original, 0)).value(), 0, 1U << 20);
-  auto data = DataFolder::Open(files, to).value();
+  auto data = datafolder::DataFolder::Open(files, to).value();
   // The copies continue a file that is still the last one, and a file that the Fabric peer has completed meanwhile.
   for (std::uint64_t height = 1; height <= 8; ++height) {
     std::ofstream(block_file(from, height / 6), std::ios::app) << reader.Next().value().record;
     if (height % 2 == 1) continue;
-    EXPECT_EQ(UpdateChannelCopy(files, from, *data, "mychannel", {}).value().height, height);
+    EXPECT_EQ(datafolder::UpdateChannelCopy(files, from, *data, "mychannel", {}).value().height, height);
     EXPECT_THAT(files.unsynced, ::testing::IsEmpty());
   }
   data.reset();
-  ASSERT_TRUE(ImportFabricFolder(files, from, to, "Org1MSP"));
+  ASSERT_TRUE(datafolder::ImportFabricFolder(files, from, to, "Org1MSP"));
   EXPECT_THAT(files.unsynced, ::testing::IsEmpty());
 }
 

@@ -37,23 +37,23 @@ class TransientMirrorTest : public ::testing::Test {
   void Purge(const std::string& key, const std::string& collection = "own") {
     Submit({{.key = key, .is_delete = true, .is_purge = true}}, collection);
   }
-  void Restart(const MirrorTarget& target = {}) {
+  void Restart(const datafolder::MirrorTarget& target = {}) {
     world_.End(simulation::Unsynced::kKept, random_);
     ASSERT_TRUE(world_.Start(target));
   }
   base::Result<void> Compact() {
-    const auto [first, end] = privatedata::ContentKeys("mychannel", {});
+    const auto [first, end] = privatestore::ContentKeys("mychannel", {});
     return world_.mirrored->Compact(first, end);
   }
-  bool EraseNextPart() { return dynamic_cast<privatedata::CopiedIndex&>(*world_.mirrored).EraseNextPart().value(); }
-  static privatedata::KeyRange KeysOfIds(const std::string& first, const std::string& last) {
-    return {TransientContentKeys("mychannel", first).first, TransientContentKeys("mychannel", last).second};
+  bool EraseNextPart() { return dynamic_cast<privatestore::CopiedIndex&>(*world_.mirrored).EraseNextPart().value(); }
+  static privatestore::KeyRange KeysOfIds(const std::string& first, const std::string& last) {
+    return {datafolder::TransientContentKeys("mychannel", first).first, datafolder::TransientContentKeys("mychannel", last).second};
   }
   static std::string HeldKey(const MirroredTransaction& transaction) {
-    return std::string("mychannel") + '\0' + privatedata::kHeldKind + privatedata::PlaceKey(transaction.place);
+    return std::string("mychannel") + '\0' + privatestore::kHeldKind + privatestore::PlaceKey(transaction.place);
   }
   static std::string UnprovedKey(const MirroredTransaction& transaction) {
-    return std::string("mychannel") + '\0' + 'a' + privatedata::PlaceKey(transaction.place) + "ledger";
+    return std::string("mychannel") + '\0' + 'a' + privatestore::PlaceKey(transaction.place) + "ledger";
   }
   void Move(const std::string& from, const std::string& to, const std::string& rwset) {
     ASSERT_TRUE(world_.mirrored->Write({{{from, std::nullopt}, {to, rwset}}}, true));
@@ -62,7 +62,7 @@ class TransientMirrorTest : public ::testing::Test {
   void MakeAllUnproved() {
     base::IndexBatch derived;
     ASSERT_TRUE(world_.own->Scan(std::string("mychannel") + '\0', [&](auto key, auto) {
-      if (key[sizeof("mychannel")] != privatedata::kHeldKind) derived.Delete(std::string(key));
+      if (key[sizeof("mychannel")] != privatestore::kHeldKind) derived.Delete(std::string(key));
       return true;
     }));
     ASSERT_TRUE(world_.mirrored->Write(derived, true));
@@ -102,7 +102,7 @@ TEST_F(TransientMirrorTest, AChangeThatTheCopyRefusesIsRefused) {
   const MirroredTransaction transaction{"tx", "own", {{"key", "value"}}};
   world_.disk.FailAt(world_.disk.operations() + 1);
   EXPECT_THAT(world_.Endorse(transaction).error().message, HasSubstr("the copy for the Fabric peer"));
-  const privatedata::TransientReader pushed(*world_.own, "mychannel");
+  const privatestore::TransientReader pushed(*world_.own, "mychannel");
   EXPECT_THAT(pushed.Find(world_.SetOf(transaction).name, std::nullopt).value(), IsEmpty());
   EXPECT_TRUE(world_.Endorse(transaction));
   EXPECT_TRUE(world_.fabric().Has(transaction));
@@ -177,7 +177,7 @@ TEST_F(TransientMirrorTest, ImportedSetsThatTheFabricPeerHasLostAreReportedUntil
   MirroredTransaction imported{"imported", "own", {{"key", "value"}}};
   world_.Order({&imported});
   base::IndexBatch batch;
-  privatedata::ImportedSets(*world_.own, "mychannel").Add(imported.place, imported.rwset(), batch);
+  privatestore::ImportedSets(*world_.own, "mychannel").Add(imported.place, imported.rwset(), batch);
   ASSERT_TRUE(world_.own->Write(batch, true));
   Restart({.first_block = 2});
   EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
@@ -204,7 +204,7 @@ TEST_F(TransientMirrorTest, APurgeErasesEntriesThatTheFabricPeerHasTakenOrThatAr
   ASSERT_TRUE(world_.Endorse(late));
   ASSERT_TRUE(world_.CommitLatePush(late));
   // The range of a small store begins before the committed sets.
-  ASSERT_TRUE(world_.mirrored->Compact("mychannel", privatedata::ContentKeys("mychannel", {}).second));
+  ASSERT_TRUE(world_.mirrored->Compact("mychannel", privatestore::ContentKeys("mychannel", {}).second));
   EXPECT_EQ(world_.erased.size(), 1U);
   EXPECT_EQ(world_.fabric().Content(), "");
 }
@@ -225,7 +225,7 @@ TEST_F(TransientMirrorTest, TheCopyOutlivesARestartDuringTheSearchForLostSets) {
   const MirroredTransaction& transaction = Submit({{"key", "value"}});
   world_.disk.RemoveIndex("private_data");
   world_.End(simulation::Unsynced::kKept, random_);
-  privatedata::CommittedStore store(*world_.own, "mychannel");
+  privatestore::CommittedStore store(*world_.own, "mychannel");
   ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 2, .older = 1, .older_end = 2, .lost_to = 2}));
   Restart();
   EXPECT_TRUE(world_.fabric().Has(transaction));
@@ -243,7 +243,7 @@ TEST_F(TransientMirrorTest, LostUncommittedSetsReturnFromTheCopy) {
     } else {
       base::IndexBatch damage;
       damage.Put(std::string(base::kDamageMark), "1");
-      ASSERT_TRUE(world_.own->Scan(privatedata::ContentKeys("mychannel").first, [&](auto key, auto) {
+      ASSERT_TRUE(world_.own->Scan(privatestore::ContentKeys("mychannel").first, [&](auto key, auto) {
         damage.Delete(std::string(key));
         return true;
       }));
@@ -256,7 +256,7 @@ TEST_F(TransientMirrorTest, LostUncommittedSetsReturnFromTheCopy) {
     ASSERT_TRUE(world_.Commit());
     for (const MirroredTransaction& one : {ordered, waiting}) {
       EXPECT_TRUE(world_.fabric().Has(one)) << one.id;
-      EXPECT_EQ(privatedata::CommittedReader(*world_.own, "mychannel").Read(one.place).value(), one.rwset()) << one.id;
+      EXPECT_EQ(privatestore::CommittedReader(*world_.own, "mychannel").Read(one.place).value(), one.rwset()) << one.id;
     }
   }
 }
@@ -265,7 +265,7 @@ TEST_F(TransientMirrorTest, EntriesOfTheLastReleaseAreReplaced) {
   world_.StartAlone();
   const MirroredTransaction& transaction = Submit({{"key", "value"}});
   base::IndexBatch batch;
-  PutTransientEntry(batch, "mychannel", {transaction.id, "grapevine-0", 1}, world_.SetOf(transaction));
+  datafolder::PutTransientEntry(batch, "mychannel", {transaction.id, "grapevine-0", 1}, world_.SetOf(transaction));
   ASSERT_TRUE(world_.transient->Write(batch, true));
   Restart();
   EXPECT_TRUE(world_.fabric().Has(transaction));
@@ -281,8 +281,8 @@ TEST_F(TransientMirrorTest, ACompactionErasesWhatWasRemovedOnceEvenAfterARestart
   Purge("key");
   Restart();
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(Compact());
-  EXPECT_THAT(world_.erased, ElementsAre(privatedata::KeyRange(TransientContentKeys("mychannel", "tx0").first,
-                                                               TransientContentKeys("mychannel", "tx1").second)));
+  EXPECT_THAT(world_.erased, ElementsAre(privatestore::KeyRange(datafolder::TransientContentKeys("mychannel", "tx0").first,
+                                                               datafolder::TransientContentKeys("mychannel", "tx1").second)));
 }
 
 TEST_F(TransientMirrorTest, ADroppedSetIsErasedAloneAndARequestDuringItsErasureIsKept) {
@@ -293,7 +293,7 @@ TEST_F(TransientMirrorTest, ADroppedSetIsErasedAloneAndARequestDuringItsErasureI
   push_and_drop();
   world_.during_next_erasure = push_and_drop;
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(Compact());
-  const privatedata::KeyRange keys = TransientContentKeys("mychannel", "abcd");
+  const privatestore::KeyRange keys = datafolder::TransientContentKeys("mychannel", "abcd");
   EXPECT_THAT(world_.erased, ElementsAre(keys, keys));
 }
 
@@ -302,21 +302,21 @@ TEST_F(TransientMirrorTest, ACopyOfFormat2IsCompletedAndErasedOnce) {
   for (int i = 0; i < 3; ++i) Submit({{"key", "value"}});
   world_.fabric().Purge(transactions_[1].id, 0);  // The Fabric peer has skipped this batch.
   base::IndexBatch batch;
-  batch.Put(MirrorKey("mychannel", MirrorRecord::kRange), privatedata::VersionKey(1, UINT64_MAX));
+  batch.Put(datafolder::MirrorKey("mychannel", datafolder::MirrorRecord::kRange), privatestore::VersionKey(1, UINT64_MAX));
   ASSERT_TRUE(world_.transient->Write(batch, true));
   for (int start = 0; start < 2; ++start) {
     Restart();
     EXPECT_TRUE(world_.fabric().Has(transactions_[1]));
     ASSERT_TRUE(Compact());
   }
-  EXPECT_THAT(world_.erased, ElementsAre(TransientContentKeys("mychannel", "")));
-  privatedata::CommittedStore store(*world_.own, "mychannel");
+  EXPECT_THAT(world_.erased, ElementsAre(datafolder::TransientContentKeys("mychannel", "")));
+  privatestore::CommittedStore store(*world_.own, "mychannel");
   ASSERT_TRUE(store.Load());
   EXPECT_TRUE(TakeGarbage(store)) << "the node compacts without waiting for a purge";
 }
 
 TEST_F(TransientMirrorTest, ALargeCopyErasesPurgesAtOnceAndExpiredSetsOneSliceAtATime) {
-  world_.mirror_bytes = 4 * TransientMirror::kEraseSliceBytes;
+  world_.mirror_bytes = 4 * datafolder::TransientMirror::kEraseSliceBytes;
   Restart();
   const auto submit = [&](MirroredTransaction transaction) { world_.Submit(transaction); };
   const auto expire = [&](const std::vector<std::string>& ids) {
@@ -337,9 +337,9 @@ TEST_F(TransientMirrorTest, ALargeCopyErasesPurgesAtOnceAndExpiredSetsOneSliceAt
 }
 
 TEST_F(TransientMirrorTest, TheErasuresThatFormat3HasLeftAreFinished) {
-  world_.mirror_bytes = 2 * TransientMirror::kEraseSliceBytes;
+  world_.mirror_bytes = 2 * datafolder::TransientMirror::kEraseSliceBytes;
   base::IndexBatch batch;
-  for (const char* id : {"", "9", "abcd"}) batch.Put(MirrorKey("mychannel", MirrorRecord::kErase, id), "begun");
+  for (const char* id : {"", "9", "abcd"}) batch.Put(datafolder::MirrorKey("mychannel", datafolder::MirrorRecord::kErase, id), "begun");
   ASSERT_TRUE(world_.transient->Write(batch, true));
   Restart();
   for (const bool has_more : {true, false, false}) EXPECT_EQ(EraseNextPart(), has_more);
@@ -395,7 +395,7 @@ TEST_F(TransientMirrorTest, ARejoinFromASnapshotKeepsTheEntriesOfWholeSetsAndRep
   world_.chain.SetFirstBlock(world_.ledger_start);
   Restart();
   EXPECT_EQ(world_.fabric().Count('P'), 3U);
-  EXPECT_EQ(privatedata::ImportedSets(*world_.own, "mychannel").FindBlock(0).value(), std::nullopt);
+  EXPECT_EQ(privatestore::ImportedSets(*world_.own, "mychannel").FindBlock(0).value(), std::nullopt);
   for (const MirroredTransaction& one : {whole, cut}) {  // The snapshot proves the first key of each.
     ASSERT_TRUE(world_.mirrored->Write(
         {{{HeldKey(one), testing::WriteSet({one.writes[0]})}, {UnprovedKey(one), testing::WriteSet({one.writes[1]})}}},
@@ -429,7 +429,7 @@ TEST_F(TransientMirrorTest, UncommittedSetsThatARunningNodeLosesReturnAndCanBePu
   ASSERT_TRUE(world_.Endorse(lost));
   base::IndexBatch damage;
   damage.Put(std::string(base::kDamageMark), "1");
-  ASSERT_TRUE(world_.own->Scan(privatedata::ContentKeys("mychannel").first, [&](auto key, auto) {
+  ASSERT_TRUE(world_.own->Scan(privatestore::ContentKeys("mychannel").first, [&](auto key, auto) {
     damage.Delete(std::string(key));
     return true;
   }));
@@ -492,8 +492,8 @@ TEST(FabricMissingData, BothListsOfTheReconcilerAreRead) {
   put("0806fed3", names, "000000000000004200000000000002000000000000000002");
   put("0409", names, "00");
   put("0407fb", "no collection", "00000000000000010000000000000001");
-  using privatedata::SetPlace;
-  EXPECT_THAT(ReadMissingSets(*store, "mychannel").value(),
+  using privatestore::SetPlace;
+  EXPECT_THAT(datafolder::ReadMissingSets(*store, "mychannel").value(),
               ElementsAre(SetPlace{3, 0, "cc", "own"}, SetPlace{300, 9, "cc", "own"}, SetPlace{300, 65, "cc", "own"}));
 }
 

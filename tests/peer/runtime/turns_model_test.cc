@@ -73,8 +73,8 @@ class TurnsModel {
 
   base::Result<void> StartNode() {
     // The import passes the Fabric peer's own entries to the node, without a sender.
-    privatedata::TransientStore imported(*world_.own, "mychannel", {});
-    auto started = ForEachTransientSet(*world_.transient, "mychannel", [&](const privatedata::PushedSet& set) {
+    privatestore::TransientStore imported(*world_.own, "mychannel", {});
+    auto started = datafolder::ForEachTransientSet(*world_.transient, "mychannel", [&](const privatestore::PushedSet& set) {
       return imported.Add({&set, 1}).front();
     });
     if (!started) return started;
@@ -176,9 +176,9 @@ class TurnsModel {
   }
 
   bool NodeHas(const MirroredTransaction& transaction) const {
-    const auto held = privatedata::CommittedReader(*world_.own, "mychannel").Read(transaction.place).value();
+    const auto held = privatestore::CommittedReader(*world_.own, "mychannel").Read(transaction.place).value();
     if (held && !held->empty()) return true;
-    const privatedata::TransientReader pushed(*world_.own, "mychannel");
+    const privatestore::TransientReader pushed(*world_.own, "mychannel");
     return !pushed.Find(world_.SetOf(transaction).name, std::nullopt).value().empty();
   }
 
@@ -205,7 +205,7 @@ class TurnsModel {
 
   void ExpectOnlyLiveValues() {
     const std::string content = world_.fabric().Content();
-    const privatedata::TransientReader pushed(*world_.own, "mychannel");
+    const privatestore::TransientReader pushed(*world_.own, "mychannel");
     for (const MirroredTransaction& transaction : transactions_) {
       // An uncommitted set that the node still has goes with its retention.
       if (!pushed.Find(world_.SetOf(transaction).name, std::nullopt).value().empty()) continue;
@@ -227,7 +227,7 @@ class TurnsModel {
   std::vector<MirroredTransaction*> pending_;  // The next block has these.
   bool is_prepared_ = false;
   std::uint64_t fabric_height_ = 1;
-  std::vector<privatedata::SetPlace> fabric_missing_;
+  std::vector<privatestore::SetPlace> fabric_missing_;
 };
 
 TEST(TurnsModelTest, NothingIsLostWithoutAWarning) {

@@ -158,7 +158,7 @@ TEST_F(WorkerPoolTest, JobsThatHangDelayNoOtherLane) {
   EXPECT_TRUE(Until([&] { return ended == hanging.size(); }));
 }
 
-TEST_F(WorkerPoolTest, JudgingGivesWayUnlessManyBlocksWait) {
+TEST_F(WorkerPoolTest, ValidatingGivesWayUnlessManyBlocksWait) {
   const auto nice_of = [this](WorkKind kind) {
     std::optional<int> nice;
     const Handle job = pool_->Run(kind, [] { return getpriority(PRIO_PROCESS, 0); }, [&](int value) { nice = value; });
@@ -166,7 +166,7 @@ TEST_F(WorkerPoolTest, JudgingGivesWayUnlessManyBlocksWait) {
     return nice.value_or(0);
   };
   const int usual = nice_of(WorkKind::kVerify);
-  EXPECT_EQ(nice_of(WorkKind::kJudge), std::min(usual + 10, 19));
+  EXPECT_EQ(nice_of(WorkKind::kValidate), std::min(usual + 10, 19));
   EXPECT_EQ(nice_of(WorkKind::kCatchUp), usual);
   EXPECT_EQ(nice_of(WorkKind::kHandshake), std::min(usual + 3, 19));
 }

@@ -37,7 +37,7 @@ TEST(BlockEvents, BlocksAreWholeWithTheirCodes) {
 
 TEST(BlockEvents, FilteredBlocksSayWhatBecameOfTransactions) {
   EventWorld world;
-  world.chain.Add(Judged(world.blocks.Next({.transactions = 3}), 11));
+  world.chain.Add(Validated(world.blocks.Next({.transactions = 3}), 11));
   const auto listener = world.Listen(kFilteredBlocks, From(Newest(), Forever()));
   world.Settle();
   ASSERT_THAT(listener->heard(), ElementsAre("filtered 4"));

@@ -87,7 +87,7 @@ TEST(ServedChannelChangeTest, OneSnapshotAtATimeIsJoinedBy) {
               HasSubstr("a ledger is being created from a snapshot at /snapshots/5"));
 }
 
-// Also those of which nothing is judged yet, which are asked again later.
+// Also those of which nothing is validated yet, which are asked again later.
 TEST(ServedChannelChangeTest, AllChannelsOfThePeerAreListed) {
   ChangeWorld world;
   world.control.channels = {"mychannel", "second"};

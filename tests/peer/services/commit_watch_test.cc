@@ -50,7 +50,7 @@ TEST(CommitWatchTest, ANewWaiterDoesNotMakeAnEarlierOneMissItsBlock) {
 }
 
 TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
-  struct StateWithoutBlocks final : follower::testing::EmptyState {
+  struct StateWithoutBlocks final : committer::testing::EmptyState {
     std::uint64_t height() const override { return 20; }
     base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const override {
       EXPECT_EQ(id, "t");
@@ -58,7 +58,7 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
     }
   };
   GatewayWorld world;
-  follower::ChannelView channel(
+  committer::ChannelView channel(
       world.peer.environment(),
       {.state = [] { return std::make_unique<StateWithoutBlocks>(); }, .current_height = std::identity()});
   channel.Advance({.height = 20, .config = nullptr});
@@ -73,7 +73,7 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
 }
 
 TEST(CommitWatchTest, OneClientDoesNotMakeAPeerReadTheBlocksOnWhichItCatchesUp) {
-  struct GrowingState final : follower::testing::EmptyState {
+  struct GrowingState final : committer::testing::EmptyState {
     explicit GrowingState(std::uint64_t count) : blocks(count) {}
     std::uint64_t height() const override { return blocks; }
     base::Result<ledger::TransactionLocation> FindValidated(base::ByteView) const override {
@@ -84,7 +84,7 @@ TEST(CommitWatchTest, OneClientDoesNotMakeAPeerReadTheBlocksOnWhichItCatchesUp) 
   };
   GatewayWorld world;
   std::uint64_t height = 20;
-  follower::ChannelView channel(
+  committer::ChannelView channel(
       world.peer.environment(),
       {.state = [&] { return std::make_unique<GrowingState>(height); }, .current_height = std::identity()});
   channel.Advance({.height = height, .config = nullptr});
@@ -107,11 +107,11 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
   world.AddTransactions({{.id = "t"}});
   world.AddTransactions({{.id = "t", .code = 9}});
   // Its index names block 4 for every transaction.
-  struct State final : follower::testing::EmptyState {
-    explicit State(const JudgedChain& of) : chain(of) {}
+  struct State final : committer::testing::EmptyState {
+    explicit State(const ValidatedChain& of) : chain(of) {}
     base::Result<base::Bytes> Read(std::uint64_t number) const override { return chain.block(number); }
     base::Result<base::Bytes> ReadByTransactionId(base::ByteView) const override { return chain.block(4); }
-    const JudgedChain& chain;
+    const ValidatedChain& chain;
   };
   // The first two jobs, which are the searches, take a second.
   struct SlowSearches final : base::Workers {
@@ -127,7 +127,7 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
     int jobs = 0;
   } workers(world.peer);
   const base::Environment usual = world.peer.environment();
-  follower::ChannelView channel(
+  committer::ChannelView channel(
       {usual.executor, workers, usual.random, usual.metrics, usual.log},
       {.state = [&] { return std::make_unique<State>(world.chain); }, .current_height = std::identity()});
   channel.Advance({.height = 5, .config = nullptr});
@@ -144,16 +144,16 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
 }
 
 // Counts how often blocks are read from their files.
-struct ReadCountingBlocks final : follower::JudgedBlocks {
-  ReadCountingBlocks(const JudgedBlocks& blocks, std::size_t& count) : JudgedBlocks(blocks), reads(count) {}
+struct ReadCountingBlocks final : committer::ValidatedBlocks {
+  ReadCountingBlocks(const ValidatedBlocks& blocks, std::size_t& count) : ValidatedBlocks(blocks), reads(count) {}
   base::Result<base::Bytes> Read(std::uint64_t number) const override {
     ++reads;
-    return JudgedBlocks::Read(number);
+    return ValidatedBlocks::Read(number);
   }
   base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last,
                                          std::size_t max_bytes) const override {
     ++reads;
-    return JudgedBlocks::ReadRun(first, last, max_bytes);
+    return ValidatedBlocks::ReadRun(first, last, max_bytes);
   }
 
   std::size_t& reads;
@@ -167,12 +167,12 @@ class HeldBlockTest : public ::testing::Test {
     world_.Run();
     channel_.emplace(
         world_.environment(),
-        follower::ChannelView::Sources{
-            .state = [this] { return std::make_unique<ReadCountingBlocks>(world_.follower->shown_blocks(), reads_); },
+        committer::ChannelView::Sources{
+            .state = [this] { return std::make_unique<ReadCountingBlocks>(world_.committer->shown_blocks(), reads_); },
             .current_height = std::identity()});
-    const auto follow = [this] { channel_->Advance({.height = world_.follower->shown().height, .config = nullptr}); };
+    const auto follow = [this] { channel_->Advance({.height = world_.committer->shown().height, .config = nullptr}); };
     follow();
-    growth_ = world_.follower->OnGrowth(follow);
+    growth_ = world_.committer->OnGrowth(follow);
     outcomes_.emplace(world_.environment(), *channel_);
     watch_.emplace(*channel_, *outcomes_);
     waiting_ = watch_->Wait("never", [](const base::Result<Commit>&) { ADD_FAILURE(); });
@@ -187,9 +187,9 @@ class HeldBlockTest : public ::testing::Test {
     return outcome;
   }
 
-  follower::testing::FollowerWorld world_{"policies"};
+  committer::testing::CommitterWorld world_{"policies"};
   std::size_t reads_ = 0;
-  std::optional<follower::ChannelView> channel_;
+  std::optional<committer::ChannelView> channel_;
   base::Handle growth_;
   std::optional<OutcomeReader> outcomes_;
   std::optional<CommitWatch> watch_;
@@ -201,7 +201,7 @@ TEST_F(HeldBlockTest, HasThePeersCodesWithoutBeingRead) {
   for (std::uint64_t number = 1; !saw_invalid; ++number) {
     Report(number);
     const BlockOutcomePtr outcome = CommitAndRead(number);
-    const BlockOutcomePtr expected = ReadOutcome(world_.follower->blocks().Read(number).value()).value();
+    const BlockOutcomePtr expected = ReadOutcome(world_.committer->blocks().Read(number).value()).value();
     for (const auto& [id, transaction] : expected->transactions) {
       EXPECT_EQ(outcome->transactions.at(id).code, transaction.code);
       saw_invalid = saw_invalid || transaction.code != 0;

@@ -1,4 +1,4 @@
-// Chaincodes as a channel has defined them, in the state of a judged chain.
+// Chaincodes as a channel has defined them, in the state of a validated chain.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace grapevine::services {
 
-inline void WriteKey(JudgedChain& chain, const std::string& name_space, const std::string& key,
+inline void WriteKey(ValidatedChain& chain, const std::string& name_space, const std::string& key,
                      const std::string& value) {
   state::BlockChanges changes;
   changes.updates[name_space].keys.Set(key, {{}, value, {}});
@@ -19,7 +19,7 @@ inline void WriteKey(JudgedChain& chain, const std::string& name_space, const st
 }
 
 // `policy`: common.ApplicationPolicy. `collections`: protos.CollectionConfigPackage.
-inline void DefineChaincode(JudgedChain& chain, const std::string& name, std::uint64_t sequence,
+inline void DefineChaincode(ValidatedChain& chain, const std::string& name, std::uint64_t sequence,
                             const std::string& policy, const std::string& collections = {}) {
   const std::string fields = "namespaces/fields/" + name;
   const auto bytes = [](const std::string& content) { return wire::FieldWriter().Element(2, content).Take(); };

@@ -211,7 +211,7 @@ TEST(Endorser, ATransactionIdThatIsTaken) {
   block.header.number = world.chain.height();
   const std::string transaction = testnet::MakeEnvelope(header, {}, "", nullptr);
   block.transactions = {transaction};
-  world.chain.Add(Judged(ledger::SerializeBlock(block)));
+  world.chain.Add(Validated(ledger::SerializeBlock(block)));
   const base::UnaryResult result = world.Send(question);
   EXPECT_EQ(result.status.code, base::StatusCode::kUnknown);
   EXPECT_THAT(result.status.message, HasSubstr("duplicate transaction"));

@@ -1,4 +1,4 @@
-// A peer that serves the blocks of one judged channel, and applications that ask it, on virtual time.
+// A peer that serves the blocks of one validated channel, and applications that ask it, on virtual time.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -31,16 +31,16 @@ inline orderer::SeekPosition Forever() { return Specified(~std::uint64_t{0}); }
 struct EventWorld {
   explicit EventWorld(delivery::DeliverServiceConfig config = {}) {
     peer.SetLog(&log);
-    chain.Add(Judged(blocks.genesis()));
+    chain.Add(Validated(blocks.genesis()));
     for (int i = 0; i < 3; ++i) AddBlock();
     service = std::make_unique<BlockEvents>(
         peer.environment(), peer.server(), channels, [this](const std::string&) { return private_blocks; }, config);
     connection = Dial(application);
   }
 
-  void AddBlock(const testnet::BlockShape& shape = {}) { chain.Add(Judged(blocks.Next(shape))); }
+  void AddBlock(const testnet::BlockShape& shape = {}) { chain.Add(Validated(blocks.Next(shape))); }
   void Configure(const std::vector<std::string>& group, const std::string& key, const std::string& value) {
-    chain.Add(Judged(blocks.NextConfig({{.group = group, .key = key, .value = value}})));
+    chain.Add(Validated(blocks.NextConfig({{.group = group, .key = key, .value = value}})));
   }
   // Lets only administrators of the first organisation use `resource`. All other ACLs get their defaults.
   void Restrict(const std::string& resource) {
@@ -99,7 +99,7 @@ struct EventWorld {
   simulation::World world{1};
   simulation::Host& peer = world.AddHost("peer");
   simulation::Host& application = world.AddHost("application");
-  JudgedChain chain{peer.environment()};
+  ValidatedChain chain{peer.environment()};
   GivenChannels channels{"mychannel", chain};
   PrivateBlocks* private_blocks = nullptr;  // It applies when the channel opens.
   std::unique_ptr<BlockEvents> service;

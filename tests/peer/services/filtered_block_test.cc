@@ -1,4 +1,4 @@
-// What the filtered form says of every kind of transaction, judged by Fabric's peers or made by hand.
+// What the filtered form says of every kind of transaction, validated by Fabric's peers or made by hand.
 #include "services/events/filtered_block.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// Listeners of a chain that Fabric peers have judged too, given by a follower.
+// Listeners of a chain that Fabric peers have validated too, given by a committer.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -33,31 +33,31 @@ Codes RecordedCodes(const std::string& chain) {
 class FollowedChannelTest : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(FollowedChannelTest, ListenersHearTheCodesOfFabricPeers) {
-  const auto& golden = follower::testing::Golden(GetParam());
+  const auto& golden = committer::testing::Golden(GetParam());
   EventWorld world;
   simulation::SimulatedDisk disk;
   const auto index = disk.OpenIndex("index").value();
   const auto ledger =
       ledger::Ledger::Open(world.peer.environment(), disk, *index, {"chains/mychannel", "mychannel", {}, {}}).value();
-  follower::testing::SimulatedStateFolder folder(disk);
-  follower::Follower follower(world.peer.environment(), *ledger, folder, "mychannel", {.database = golden.database()});
+  committer::testing::SimulatedStateFolder folder(disk);
+  committer::Committer committer(world.peer.environment(), *ledger, folder, "mychannel", {.database = golden.database()});
   std::vector<base::Handle> commits;
   for (const base::Bytes& block : golden.blocks()) {
     commits.push_back(ledger->Commit(block, [&](const base::Result<void>& stored) {
       ASSERT_TRUE(stored) << stored.error().message;
-      follower.HeightChanged();
+      committer.HeightChanged();
     }));
   }
   const std::uint64_t height = golden.blocks().size();
-  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return follower.height() == height; }, 10min));
+  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return committer.height() == height; }, 10min));
 
   // The keys of the chain's members were not kept, so another configuration admits the listener.
-  follower::ChannelView::Sources sources = node::SourcesOf(follower, std::nullopt);
+  committer::ChannelView::Sources sources = node::SourcesOf(committer, std::nullopt);
   sources.stored_config = [] { return nullptr; };
-  follower::ChannelView judged(world.peer.environment(), std::move(sources));
-  judged.Advance({.height = height, .config = world.chain.config()});
+  committer::ChannelView validated(world.peer.environment(), std::move(sources));
+  validated.Advance({.height = height, .config = world.chain.config()});
   world.channels.Close("mychannel");
-  world.channels.Open("mychannel", judged);
+  world.channels.Open("mychannel", validated);
   const auto listener = world.Listen(kFilteredBlocks, From(Oldest(), Specified(height - 1)));
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return listener->heard().size() > height; }, 10min));
   EXPECT_EQ(listener->heard().back(), "SUCCESS");
@@ -76,22 +76,22 @@ TEST_P(FollowedChannelTest, ListenersHearTheCodesOfFabricPeers) {
 // The state knows hashes of keys and who has written them; the keys themselves are in the sets that are here.
 TEST(FollowedState, ListsPrivateKeysThatAreHere) {
   constexpr char kCollection[] = "_implicit_org_Org1MSP";
-  follower::testing::FollowerWorld world("policies");
+  committer::testing::CommitterWorld world("policies");
   ASSERT_TRUE(world.Start());
   world.CommitAll();
   ASSERT_TRUE(
-      world.scheduler.RunUntil([&] { return world.follower->height() == world.golden->blocks().size(); }, 10min));
+      world.scheduler.RunUntil([&] { return world.committer->height() == world.golden->blocks().size(); }, 10min));
   const auto index = world.disk.OpenIndex("private").value();
-  privatedata::CommittedStore store(*index, "mychannel");
-  node::FollowingView channel(*world.follower, privatedata::CommittedReader(*index, "mychannel"));
+  privatestore::CommittedStore store(*index, "mychannel");
+  node::FollowingView channel(*world.committer, privatestore::CommittedReader(*index, "mychannel"));
   const auto read = [&](auto job) {
-    std::optional<std::invoke_result_t<decltype(job), const follower::JudgedState&>> result;
+    std::optional<std::invoke_result_t<decltype(job), const committer::StateView&>> result;
     const base::Handle reading = channel.ReadState(job, [&](auto value) { result = std::move(value); });
     EXPECT_TRUE(world.scheduler.RunUntil([&] { return result.has_value(); }, 10s));
     return result.value();
   };
   const auto list = [&] {
-    return read([&](const follower::JudgedState& state) {
+    return read([&](const committer::StateView& state) {
       std::vector<std::string> keys;
       EXPECT_TRUE(state.ScanPrivate("_lifecycle", kCollection, "namespaces/fields/or#1/C", "namespaces/metadata0",
                                     [&](base::ByteView key, base::ByteView) {
@@ -104,13 +104,13 @@ TEST(FollowedState, ListsPrivateKeysThatAreHere) {
   EXPECT_THAT(list(), ::testing::IsEmpty());
 
   const std::string approved = "namespaces/fields/or#1/Collections";
-  const state::Version version = read([&](const follower::JudgedState& state) {
+  const state::Version version = read([&](const committer::StateView& state) {
     return state.Get(state::HashedNamespace("_lifecycle", kCollection), crypto::Sha256(approved).view())
         .value()
         .value()
         .version;
   });
-  const std::string committed = read([](const follower::JudgedState& state) {
+  const std::string committed = read([](const committer::StateView& state) {
     return state.Get("_lifecycle", "namespaces/fields/or/Collections").value().value().value;
   });
   ::kvrwset::KVRWSet writes;
@@ -120,7 +120,7 @@ TEST(FollowedState, ListsPrivateKeysThatAreHere) {
     write.set_key(key);
     write.set_value(committed);  // which is the value of the first key only
   }
-  const privatedata::SetPlace place{
+  const privatestore::SetPlace place{
       .block = version.block, .transaction = version.transaction, .chaincode = "_lifecycle", .collection = kCollection};
   ASSERT_TRUE(store.Load());
   ASSERT_TRUE(store.Hold(place, writes.SerializeAsString(), {}, false));
@@ -132,58 +132,58 @@ INSTANTIATE_TEST_SUITE_P(Chains, FollowedChannelTest, ::testing::Values("state",
                          [](const auto& chain) { return std::string(chain.param); });
 
 TEST(FollowedChannel, KnowsTheNewestConfigurationBlock) {
-  follower::testing::FollowerWorld world("policies");
+  committer::testing::CommitterWorld world("policies");
   world.Start();
   world.Commit(1);
   ASSERT_TRUE(world.Reaches(1));
-  node::FollowingView judged(*world.follower);
-  EXPECT_EQ(judged.config_number(), 0U);
+  node::FollowingView validated(*world.committer);
+  EXPECT_EQ(validated.config_number(), 0U);
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
-  EXPECT_EQ(judged.config_number(), world.ledger->config_block()->number);
-  EXPECT_EQ(judged.config()->sequence(), world.follower->config()->sequence());
+  EXPECT_EQ(validated.config_number(), world.ledger->config_block()->number);
+  EXPECT_EQ(validated.config()->sequence(), world.committer->config()->sequence());
 }
 
 TEST(FollowedChannel, KeepsItsHeightAndEndorsesNothingWhileTheStateIsBuiltAnew) {
-  follower::testing::FollowerWorld world("policies");
+  committer::testing::CommitterWorld world("policies");
   world.Start();
   world.Commit(3);
   ASSERT_TRUE(world.Reaches(3));
-  node::FollowingView judged(*world.follower);
+  node::FollowingView validated(*world.committer);
   const auto open = [&] {
     bool is_open = false;
     bool is_over = false;
     const base::Handle opening =
-        judged.OpenState([&](const auto& state) { is_open = state.has_value(); }, [&] { is_over = true; });
+        validated.OpenState([&](const auto& state) { is_open = state.has_value(); }, [&] { is_over = true; });
     EXPECT_TRUE(world.scheduler.RunUntil([&] { return is_over; }, 10s));
     return is_open;
   };
-  world.follower->Rebuild("a test wants it");
-  EXPECT_FALSE(node::MoveToShown(judged, *world.follower));
-  EXPECT_EQ(judged.height(), 3U);
+  world.committer->Rebuild("a test wants it");
+  EXPECT_FALSE(node::MoveToShown(validated, *world.committer));
+  EXPECT_EQ(validated.height(), 3U);
   EXPECT_FALSE(open());
   ASSERT_TRUE(world.Reaches(3));
   EXPECT_TRUE(open());
 }
 
 TEST(FollowedChannelState, AJobDoesNotRunWhileTheStateIsClosed) {
-  follower::testing::FollowerWorld world("policies");
+  committer::testing::CommitterWorld world("policies");
   ASSERT_TRUE(world.Start());
   world.Commit(3);
   ASSERT_TRUE(world.Reaches(3));
-  const node::FollowingView channel(*world.follower);
+  const node::FollowingView channel(*world.committer);
   int runs = 0;
   const auto read = [&] {
     std::optional<base::Result<base::Bytes>> result;
     const base::Handle pending = channel.ReadState(
-        [&](const follower::JudgedState&) -> base::Result<base::Bytes> { return base::Bytes(std::to_string(++runs)); },
+        [&](const committer::StateView&) -> base::Result<base::Bytes> { return base::Bytes(std::to_string(++runs)); },
         [&](base::Result<base::Bytes> answer) { result = std::move(answer); });
     EXPECT_TRUE(world.scheduler.RunUntil([&] { return result.has_value(); }, std::chrono::seconds(10)));
     return result.value();
   };
   EXPECT_EQ(read().value().ToString(), "1");
 
-  world.follower->Rebuild("the test closes the state");
+  world.committer->Rebuild("the test closes the state");
   const auto refused = read();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::ErrorCode::kUnavailable);

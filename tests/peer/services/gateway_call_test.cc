@@ -59,7 +59,7 @@ TEST(GatewayCalls, LeavingAChannelEndsOnlyItsOwnCalls) {
   const Listener without_request(world.connection->Open("/gateway.Gateway/Evaluate", {}), 1);
   std::map<std::string, std::unique_ptr<ClientCall>> calls;
   for (const auto& [method, request] : world.requests) calls[method] = world.CallFor(100ms, method, request);
-  JudgedChain other(world.peer.environment());
+  ValidatedChain other(world.peer.environment());
   other.Add(world.chain.block(0).ToString());
   world.channels.Open("other", other);
   world.channels.Close("other");

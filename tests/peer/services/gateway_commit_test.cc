@@ -246,7 +246,7 @@ TEST(GatewayCommitStatus, AStoredBlockGivesTheStatusOnlyWhenItIsValidated) {
   world.chain.BlockStored(4, base::Bytes(block));
   world.Settle();
   EXPECT_FALSE(call->end());
-  world.chain.Add(Judged(block, kMvccConflict));
+  world.chain.Add(Validated(block, kMvccConflict));
   world.Settle();
   EXPECT_THAT(StatusOf(*call), Pair(kMvccConflict, 4));
   EXPECT_FALSE(ReadOutcome("\xff"));

@@ -632,7 +632,7 @@ TEST(GatewayEndorse, TheWaitForOtherOrganisationsBeginsWithTheFirstChannelAndKee
   EXPECT_EQ(patient->code(), StatusCode::kFailedPrecondition) << "all organisations are seen";
   world.members.members.pop_back();
   world.world.scheduler().RunFor(2min);
-  JudgedChain second(world.peer.environment());
+  ValidatedChain second(world.peer.environment());
   second.Add(world.chain.block(0).ToString());
   world.channels.Open("second", second);
   EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kFailedPrecondition);

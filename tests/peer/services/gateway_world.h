@@ -154,7 +154,7 @@ struct GatewayWorld : EventWorld {
     return *fabric.emplace_back(std::make_unique<FabricPeer>(host));
   }
 
-  // A judged block with these transactions, which nobody has signed.
+  // A validated block with these transactions, which nobody has signed.
   void AddTransactions(const std::vector<MadeTransaction>& transactions) {
     std::vector<std::string> envelopes;
     std::string codes;

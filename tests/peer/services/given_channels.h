@@ -10,7 +10,7 @@
 namespace grapevine::services {
 
 template <typename View>
-class GivenDirectory final : public follower::ChannelDirectory<View> {
+class GivenDirectory final : public committer::ChannelDirectory<View> {
  public:
   GivenDirectory() = default;
   GivenDirectory(const std::string& name, View& view) { Open(name, view); }
@@ -39,6 +39,6 @@ class GivenDirectory final : public follower::ChannelDirectory<View> {
   std::map<std::string, View*> views_;
 };
 
-using GivenChannels = GivenDirectory<follower::ChannelView>;
+using GivenChannels = GivenDirectory<committer::ChannelView>;
 
 }  // namespace grapevine::services

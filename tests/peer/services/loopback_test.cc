@@ -33,7 +33,7 @@ rpc::TlsIdentitySource IdentityOf(const testnet::Member& member) {
 class ServicesLoopback : public ::testing::Test {
  protected:
   ServicesLoopback() {
-    chain_.Add(Judged(blocks_.genesis()));
+    chain_.Add(Validated(blocks_.genesis()));
     rpc::ServerOptions options;
     options.tls = {.identity = IdentityOf(network_.peer(0, 0)),
                    .client_trust = [trust = trust_] { return trust; },
@@ -75,7 +75,7 @@ class ServicesLoopback : public ::testing::Test {
   runtime::WorkerPool workers_{loop_, 1};
   base::Random random_{1};
   base::Metrics metrics_;
-  JudgedChain chain_{{loop_, workers_, random_, metrics_, {}}};
+  ValidatedChain chain_{{loop_, workers_, random_, metrics_, {}}};
   GivenChannels channels_{"mychannel", chain_};
   std::unique_ptr<rpc::GrpcServer> server_;
   std::unique_ptr<BlockEvents> service_;
@@ -89,7 +89,7 @@ TEST_F(ServicesLoopback, ServesBothMethods) {
       Listen(*connection, kFilteredBlocks, delivery::From(delivery::Newest(), delivery::Specified(1)));
   blocks->stream().HalfClose();
   EXPECT_TRUE(Wait([&] { return blocks->heard().size() == 1 && filtered->heard().size() == 1; }));
-  chain_.Add(Judged(blocks_.Next()));
+  chain_.Add(Validated(blocks_.Next()));
   EXPECT_TRUE(Wait([&] { return blocks->heard().size() == 4 && filtered->heard().size() == 3; }));
   EXPECT_THAT(blocks->heard(), ElementsAre("block 0", "block 1", "SUCCESS", "end OK"));
   EXPECT_THAT(filtered->heard(), ElementsAre("filtered 0", "filtered 1", "SUCCESS"));
@@ -99,7 +99,7 @@ TEST_F(ServicesLoopback, ServesBothMethods) {
 // Streams that nobody reads cost those who do read nothing.
 TEST_F(ServicesLoopback, ListenersBesideAThousandThatDoNotRead) {
   const int unread = testing::Quick() ? 100 : 1000;
-  for (int i = 0; i < 10; ++i) chain_.Add(Judged(blocks_.Next({.value_bytes = 100000})));
+  for (int i = 0; i < 10; ++i) chain_.Add(Validated(blocks_.Next({.value_bytes = 100000})));
   const auto deaf = Dial();
   const auto connection = Dial();
   std::vector<std::unique_ptr<Listener>> listeners;
@@ -108,7 +108,7 @@ TEST_F(ServicesLoopback, ListenersBesideAThousandThatDoNotRead) {
   }
   const auto first = Listen(*connection, kBlocks, delivery::From(delivery::Oldest(), delivery::Specified(20)));
   EXPECT_TRUE(Wait([&] { return first->heard().size() == 11; }));
-  for (int i = 0; i < 10; ++i) chain_.Add(Judged(blocks_.Next()));
+  for (int i = 0; i < 10; ++i) chain_.Add(Validated(blocks_.Next()));
   EXPECT_TRUE(Wait([&] { return first->heard().size() == 22; }));
   EXPECT_EQ(first->heard().back(), "SUCCESS");
 }

@@ -102,7 +102,7 @@ TEST(OrdererBlocks, AClientGetsOnlyWhatEventsWouldGiveIt) {
   RelayWorld world;
   const auto before = world.Listen(Following(3), world.user);
   world.Run();
-  world.chain.Add(Judged(world.blocks.NextConfig({BlocksOnlyForAdmins()})));
+  world.chain.Add(Validated(world.blocks.NextConfig({BlocksOnlyForAdmins()})));
   const auto user = world.Listen(Following(4), world.user);
   const auto foreign_admin = world.Listen(Following(4), world.network.organizations()[1].admin());
   const auto admin = world.Listen(Following(4), world.network.organizations()[0].admin());
@@ -124,7 +124,7 @@ TEST(OrdererBlocks, AReaderWithoutARoleIsServedWithAWarningUnlessRolesAreRequire
   const OrdererBlocks deliver(environment, world.node.server(), world.channels);
   testnet::Organization plain = world.network.orderer_organization();  // Its members are Readers, but get no events.
   plain.has_node_ous = false;
-  world.chain.Add(Judged(world.blocks.NextConfig({{{"Orderer", "OrdererOrg"}, "MSP", testnet::MspValue(plain, {})}})));
+  world.chain.Add(Validated(world.blocks.NextConfig({{{"Orderer", "OrdererOrg"}, "MSP", testnet::MspValue(plain, {})}})));
   const auto ask = [&](const testnet::Member& member) {
     const auto listener = world.Listen(Following(4), member);
     world.Run();
@@ -142,7 +142,7 @@ TEST(OrdererBlocks, DuringMaintenanceOnlyOrderersGetThem) {
   orderer::ConsensusType type;
   type.set_type("etcdraft");
   type.set_state(orderer::ConsensusType::STATE_MAINTENANCE);
-  world.chain.Add(Judged(
+  world.chain.Add(Validated(
       world.blocks.NextConfig({{.group = {"Orderer"}, .key = "ConsensusType", .value = type.SerializeAsString()}})));
   world.Run();
   const auto after = world.Listen(Following(3));

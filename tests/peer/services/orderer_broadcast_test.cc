@@ -209,7 +209,7 @@ TEST(OrdererBroadcast, TheQuorumCountsConsenters) {
     consenters.add_consenter_mapping()->set_id(id);
     service.orderers.push_back({.endpoint = "unreachable:" + std::to_string(id), .tls_authorities = {}});
   }
-  world.chain.Add(Judged(
+  world.chain.Add(Validated(
       world.blocks.NextConfig({{.group = {"Orderer"}, .key = "Orderers", .value = consenters.SerializeAsString()}})));
   world.orderers[0]->status = common::SERVICE_UNAVAILABLE;
   EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre("SUCCESS"));

@@ -15,8 +15,8 @@ namespace {
 using base::StatusCode;
 
 // Shows the state of a chain, and may have stored more blocks than that.
-struct CommittingChannel final : follower::ChannelView {
-  CommittingChannel(const base::Environment& environment, JudgedChain& shown)
+struct CommittingChannel final : committer::ChannelView {
+  CommittingChannel(const base::Environment& environment, ValidatedChain& shown)
       : ChannelView(environment, {.state = [&shown] { return shown.State(); },
                                   .current_height = [this](std::uint64_t) { return stored; },
                                   .answers_while_behind = [](std::uint64_t) { return true; }}),
@@ -26,7 +26,7 @@ struct CommittingChannel final : follower::ChannelView {
   }
   void Validate() { Advance({.height = stored, .config = chain.config()}); }
 
-  JudgedChain& chain;
+  ValidatedChain& chain;
   std::uint64_t stored;
 };
 

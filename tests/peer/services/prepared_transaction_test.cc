@@ -41,10 +41,10 @@ TEST(PreparedTransaction, IsTheOneThatFabricsClientsSign) {
   const validation::testing::GoldenFolder golden(::grapevine::testing::TestData() / "validation" / "policies");
   GivenState state;
   validation::testing::TransactionIds ids;
-  validation::ChainJudge judge(state.memory, golden.database(), ids.Finder(), {});
+  validation::ChainValidator validator(state.memory, golden.database(), ids.Finder(), {});
   int compared = 0;
   for (const base::Bytes& block : golden.blocks()) {
-    const auto changes = judge.Judge(block);
+    const auto changes = validator.Validate(block);
     ASSERT_TRUE(changes);
     const auto view = ledger::ParseBlock(block).value();
     for (std::size_t i = 0; i < view.transactions.size(); ++i) {

@@ -1,4 +1,4 @@
-// A peer that answers queries about one judged channel, and clients that ask them, on virtual time.
+// A peer that answers queries about one validated channel, and clients that ask them, on virtual time.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -26,7 +26,7 @@ inline constexpr char kBroadcast[] = "/orderer.AtomicBroadcast/Broadcast";
 // The blocks of a chain, with codes and commit hashes that nobody must get.
 class GivenLedger final : public OrderedChannel {
  public:
-  explicit GivenLedger(JudgedChain& chain) : chain_(chain) {
+  explicit GivenLedger(ValidatedChain& chain) : chain_(chain) {
     growth_ = chain_.OnGrowth([this] { Tell(); });
   }
 
@@ -58,7 +58,7 @@ class GivenLedger final : public OrderedChannel {
     }
   }
 
-  JudgedChain& chain_;
+  ValidatedChain& chain_;
   bool is_supplied_ = true;
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, std::function<void()>> listeners_;
@@ -165,7 +165,7 @@ struct RelayWorld {
   using Heard = std::vector<std::string>;
 
   explicit RelayWorld(std::size_t orderer_count = 3) {
-    chain.Add(Judged(blocks.genesis()));
+    chain.Add(Validated(blocks.genesis()));
     for (int i = 0; i < 3; ++i) AddBlock();
     for (std::size_t i = 0; i < orderer_count; ++i) {
       orderer_hosts.push_back(&world.AddHost("orderer" + std::to_string(i)));
@@ -186,7 +186,7 @@ struct RelayWorld {
     return made;
   }
 
-  void AddBlock() { chain.Add(Judged(blocks.Next())); }
+  void AddBlock() { chain.Add(Validated(blocks.Next())); }
   void Run(base::Duration duration = std::chrono::seconds(5)) { world.scheduler().RunFor(duration); }
 
   std::unique_ptr<Listener> Listen(const delivery::Ask& ask, const testnet::Member& signer) {
@@ -227,7 +227,7 @@ struct RelayWorld {
   simulation::Host& node = world.AddHost("node");
   simulation::Host& peer_host = world.AddHost("peer");
   simulation::OrdererDialer dialer{node};
-  JudgedChain chain{node.environment()};
+  ValidatedChain chain{node.environment()};
   GivenLedger ledger{chain};
   GivenDirectory<OrderedChannel> channels{"mychannel", ledger};
   std::vector<simulation::Host*> orderer_hosts;

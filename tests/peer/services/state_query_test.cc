@@ -76,7 +76,7 @@ TEST(StateQueries, TheHistoryOfAKey) {
     block.has_header = true;
     block.header.number = world.chain.height();
     block.transactions = {transaction};
-    world.chain.Add(Judged(ledger::SerializeBlock(block)));
+    world.chain.Add(Validated(ledger::SerializeBlock(block)));
   };
   add("t1", "old");
   add("t2", "");
@@ -123,14 +123,14 @@ class Lifecycle {
  public:
   // The first `height` blocks of the chain.
   explicit Lifecycle(std::size_t height) {
-    state::MemoryState judged;
+    state::MemoryState validated;
     const validation::testing::GoldenFolder golden(::grapevine::testing::TestData() / "validation" / "policies");
     validation::testing::TransactionIds ids;
-    validation::ChainJudge judge(judged, golden.database(), ids.Finder(), {});
+    validation::ChainValidator validator(validated, golden.database(), ids.Finder(), {});
     for (std::size_t i = 0; i < height; ++i) {
-      const auto changes = judge.Judge(golden.blocks()[i]);
+      const auto changes = validator.Validate(golden.blocks()[i]);
       EXPECT_TRUE(changes);
-      judged.Apply(*changes);
+      validated.Apply(*changes);
       world_.chain.state.Apply(*changes);
       ids.Add(golden.blocks()[i]);
     }

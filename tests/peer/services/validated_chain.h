@@ -1,4 +1,4 @@
-// A judged channel in memory, and blocks for it with codes as a peer would have given them.
+// A validated channel in memory, and blocks for it with codes as a peer would have given them.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +23,7 @@
 namespace grapevine::services {
 
 // The same block with a code for each transaction, all equal, and some commit hash.
-inline std::string Judged(const std::string& block, char code = 0) {
+inline std::string Validated(const std::string& block, char code = 0) {
   auto view = ledger::ParseBlock(block).value();
   common::Metadata commit_hash;
   commit_hash.set_value(std::string(32, 'h'));
@@ -45,9 +45,9 @@ struct GivenState {
 };
 
 // Configuration blocks take effect as they are added. It counts reads.
-class JudgedChain final : public follower::ChannelView {
+class ValidatedChain final : public committer::ChannelView {
  public:
-  explicit JudgedChain(const base::Environment& environment)
+  explicit ValidatedChain(const base::Environment& environment)
       : ChannelView(environment,
                     {.state = [this] { return State(); },
                      .current_height = [this](std::uint64_t shown) { return std::max(shown, stored_height); },
@@ -78,7 +78,7 @@ class JudgedChain final : public follower::ChannelView {
   void BeginAt(std::uint64_t first) {
     Advance({.height = blocks_.size(), .first_block = first, .config = config_, .config_number = config_number_});
   }
-  std::unique_ptr<follower::JudgedState> State() {
+  std::unique_ptr<committer::StateView> State() {
     ++reads_;
     return std::make_unique<View>(*this);
   }
@@ -101,15 +101,15 @@ class JudgedChain final : public follower::ChannelView {
   }
 
  private:
-  class View final : public follower::testing::EmptyState {
+  class View final : public committer::testing::EmptyState {
    public:
-    explicit View(const JudgedChain& chain) : chain_(chain), height_(chain.height()) {
+    explicit View(const ValidatedChain& chain) : chain_(chain), height_(chain.height()) {
       memory = state::MemoryState(static_cast<const state::StateReader&>(chain.state.memory));
     }
 
     std::uint64_t height() const override { return height_; }
     std::uint64_t first_block() const override { return chain_.first_block(); }
-    base::Result<std::shared_ptr<const follower::JudgedState>> Freeze() const override {
+    base::Result<std::shared_ptr<const committer::StateView>> Freeze() const override {
       return std::make_shared<const View>(chain_);
     }
     base::Result<base::Bytes> Read(std::uint64_t number) const override {
@@ -128,11 +128,11 @@ class JudgedChain final : public follower::ChannelView {
     base::Result<std::vector<state::Version>> VersionsOf(base::ByteView, base::ByteView, std::size_t) const override {
       return chain_.state.history;
     }
-    base::Result<std::optional<follower::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
+    base::Result<std::optional<committer::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
                                                                     base::ByteView key) const override {
       const auto found = chain_.state.private_data.find(key);
       if (found == chain_.state.private_data.end()) return std::nullopt;
-      return follower::PrivateValue{.value = found->second, .version = {}};
+      return committer::PrivateValue{.value = found->second, .version = {}};
     }
     base::Result<void> ScanPrivate(base::ByteView, base::ByteView, base::ByteView start, base::ByteView end,
                                    const VisitPrivate& visit) const override {
@@ -152,7 +152,7 @@ class JudgedChain final : public follower::ChannelView {
       return NoBlock();
     }
 
-    const JudgedChain& chain_;
+    const ValidatedChain& chain_;
     std::uint64_t height_;
   };
 

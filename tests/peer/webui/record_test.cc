@@ -7,7 +7,7 @@
 
 #include "webui/page.h"
 
-namespace grapevine::view {
+namespace grapevine::webui {
 namespace {
 
 using namespace std::chrono_literals;  // NOLINT
@@ -85,4 +85,4 @@ TEST(Page, HoldsTextsOfOthersAsText) {
 }
 
 }  // namespace
-}  // namespace grapevine::view
+}  // namespace grapevine::webui

@@ -47,7 +47,7 @@ events: [{at: 0s, lag: peer0.org2, by: 100ms, for: 8s}])");
 
 TEST(ScenarioApplications, ABrokenGuaranteeFailsTheRun) {
   const char* const text = "organizations: {org1: 1}\napplications: {calls: open, for: 3s, within: 1ms}\nblocks: 0";
-  view::Record record({.title = "test"});
+  webui::Record record({.title = "test"});
   const Outcome outcome = scenario::Run(ReadScenario(text, "test.yaml").value(), 1, {.record = &record});
   EXPECT_TRUE(record.ToJson().contains("it must succeed within 1 ms"));
   ASSERT_EQ(outcome.violations.size(), 1U);
@@ -57,7 +57,7 @@ TEST(ScenarioApplications, ABrokenGuaranteeFailsTheRun) {
 
 TEST(ScenarioRecord, HasTheElectionOfANewLeader) {
   const char* const text = "organizations: {org1: 2}\nevents: [{at: 1s, powerLoss: leader.org1}]";
-  view::Record record({.title = "test"});
+  webui::Record record({.title = "test"});
   (void)scenario::Run(ReadScenario(text, "test.yaml").value(), 1, {.record = &record});
   EXPECT_TRUE(record.ToJson().contains("Elected as a leader"));
 }

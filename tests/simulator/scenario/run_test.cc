@@ -145,8 +145,8 @@ expect: {standStill: 3s}
   EXPECT_LT(*shortest.front().lasts, 16s);
 }
 
-// Peers judge what is ordered, all of it is valid, and private data is with its organisation alone.
-TEST(ScenarioRun, TransactionsAreJudgedAndPrivateDataIsHeld) {
+// Peers validate what is ordered, all of it is valid, and private data is with its organisation alone.
+TEST(ScenarioRun, TransactionsAreValidatedAndPrivateDataIsHeld) {
   const Scenario scenario = Given("organizations: {org1: 2, org2: 1}\nprivateData: org1");
   Stage stage(scenario, 1);
   stage.StartAll();
@@ -163,7 +163,7 @@ TEST(ScenarioRun, TransactionsAreJudgedAndPrivateDataIsHeld) {
     SCOPED_TRACE(machine.name);
     node::Channel* peer = machine.peer->Find("mychannel");
     ASSERT_NE(peer, nullptr);
-    const follower::FollowerStatus status = peer->follower()->status();
+    const committer::CommitterStatus status = peer->committer()->status();
     EXPECT_EQ(status.height, stage.HeightOf("mychannel")) << status.reason;
     EXPECT_TRUE(status.codes.transactions.contains("VALID"));
     EXPECT_EQ(status.codes.transactions.size(), 1U);
@@ -173,7 +173,7 @@ TEST(ScenarioRun, TransactionsAreJudgedAndPrivateDataIsHeld) {
   }
 }
 
-TEST(ScenarioRun, AnInterruptedRunJudgesNothing) {
+TEST(ScenarioRun, AnInterruptedRunChecksNothing) {
   int looks = 0;
   const Outcome outcome = scenario::Run(Given("organizations: {org1: 2}\nexpect: {bytes: 0}"), 1,
                                         {.stop = [&looks] { return ++looks == 300; }});

@@ -1,4 +1,4 @@
-// The chains of test networks as peers judge them.
+// The chains of test networks as peers validate them.
 #include "testnet/assets.h"
 
 #include <gmock/gmock.h>
@@ -21,17 +21,17 @@ using ::testing::Each;
 
 base::Result<bool> IsNew(base::ByteView, std::uint64_t) { return false; }
 
-// A channel whose blocks are judged one after the other.
-struct JudgedChannel {
-  explicit JudgedChannel(std::size_t organizations) : network({.organizations = organizations}) {
-    Judge(maker.genesis());
+// A channel whose blocks are validated one after the other.
+struct ValidatedChannel {
+  explicit ValidatedChannel(std::size_t organizations) : network({.organizations = organizations}) {
+    Validate(maker.genesis());
     std::vector<std::string> ids;
     for (const Organization& organization : network.organizations()) ids.push_back(organization.msp_id);
-    EXPECT_EQ(Judge(maker.Invoke({CommitDefinition(Assets::kChaincode, ids)})), std::vector{0});
+    EXPECT_EQ(Validate(maker.Invoke({CommitDefinition(Assets::kChaincode, ids)})), std::vector{0});
   }
   // The codes of its transactions; 0: valid.
-  std::vector<int> Judge(const std::string& block) {
-    const auto changes = judge.Judge(base::Bytes(block));
+  std::vector<int> Validate(const std::string& block) {
+    const auto changes = validator.Validate(base::Bytes(block));
     if (!changes) throw std::runtime_error(changes.error().message);
     state.Apply(*changes);
     return {changes->codes.begin(), changes->codes.end()};
@@ -44,15 +44,15 @@ struct JudgedChannel {
   BlockMaker maker{network, LoopbackChannel(network, 7000)};
   Assets assets{{.block = 1}};
   state::MemoryState state;
-  validation::ChainJudge judge{state, state::StateDatabase::kLevelDb, IsNew, {}};
+  validation::ChainValidator validator{state, state::StateDatabase::kLevelDb, IsNew, {}};
 };
 
 TEST(Assets, EveryTransactionIsValid) {
   for (const std::size_t organizations : {1, 2, 3, 4}) {
-    JudgedChannel channel(organizations);
+    ValidatedChannel channel(organizations);
     for (const std::size_t transactions : {1, 1, 1, 1, 1, 13, 40, 7}) {
       const auto invocations = channel.assets.Trade(channel.maker.height(), transactions, 200);
-      const std::vector<int> codes = channel.Judge(channel.maker.Invoke(invocations));
+      const std::vector<int> codes = channel.Validate(channel.maker.Invoke(invocations));
       EXPECT_EQ(codes.size(), transactions);
       EXPECT_THAT(codes, Each(0)) << organizations << " organisations, block " << channel.maker.height() - 1;
     }
@@ -64,20 +64,20 @@ TEST(Assets, AreOfADefinedChaincode) {
   const Network network({});
   BlockMaker maker(network, LoopbackChannel(network, 7000));
   state::MemoryState state;
-  validation::ChainJudge judge(state, state::StateDatabase::kLevelDb, IsNew, {});
-  state.Apply(judge.Judge(base::Bytes(maker.genesis())).value());
-  const auto changes = judge.Judge(base::Bytes(maker.Invoke(Assets({.block = 1}).Trade(1, 2, 200)))).value();
+  validation::ChainValidator validator(state, state::StateDatabase::kLevelDb, IsNew, {});
+  state.Apply(validator.Validate(base::Bytes(maker.genesis())).value());
+  const auto changes = validator.Validate(base::Bytes(maker.Invoke(Assets({.block = 1}).Trade(1, 2, 200)))).value();
   constexpr char kInvalidChaincode = 25;
   EXPECT_THAT(changes.codes, Each(kInvalidChaincode));
 }
 
 TEST(Assets, AreCreatedAndHandedOn) {
-  JudgedChannel channel(2);
+  ValidatedChannel channel(2);
   std::map<std::string, std::vector<std::string>> owners;
   for (int i = 0; i < 100; ++i) {
     const auto invocations = channel.assets.Trade(channel.maker.height(), 1, 200);
     const std::string& key = invocations.front().arguments[1];
-    channel.Judge(channel.maker.Invoke(invocations));
+    channel.Validate(channel.maker.Invoke(invocations));
     const json asset = channel.Asset(key);
     EXPECT_EQ(asset["id"], key);
     EXPECT_EQ(asset.dump().size(), 200U);
@@ -97,8 +97,8 @@ TEST(Assets, AreCreatedAndHandedOn) {
 
 TEST(Assets, WriteAsManyBytesAsAsked) {
   for (const std::size_t bytes : {1, 30, 50, 60, 100, 100'000}) {
-    JudgedChannel channel(1);
-    channel.Judge(channel.maker.Invoke(channel.assets.Trade(2, 1, bytes)));
+    ValidatedChannel channel(1);
+    channel.Validate(channel.maker.Invoke(channel.assets.Trade(2, 1, bytes)));
     EXPECT_EQ(channel.state.Get(Assets::kChaincode, "asset1").value().value().value.size(), bytes);
   }
 }

@@ -16,7 +16,7 @@
 #include "orderer/configuration.pb.h"
 #include "support/seeds.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 namespace {
 
 using ::testing::AllOf;
@@ -455,4 +455,4 @@ TEST_F(ConfigEditTest, BftGetsItsOptionsAndItsBlockValidation) {
 }
 
 }  // namespace
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

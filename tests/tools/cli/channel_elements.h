@@ -17,7 +17,7 @@
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // A development network has its own ordering service and addresses.
 inline bool IsNetworksOwn(const std::string& element) {
@@ -97,4 +97,4 @@ inline nlohmann::json ChannelElements(const common::ConfigGroup& group, const st
   return elements;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

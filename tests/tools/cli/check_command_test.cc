@@ -11,7 +11,7 @@
 #include "support/listener.h"
 #include "support/peer_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using test::PeerFolder;
@@ -170,4 +170,4 @@ TEST(CheckCommandTest, NotesWhatKeepsOthersFromSeeingTheNode) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

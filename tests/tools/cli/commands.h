@@ -10,7 +10,7 @@
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline const std::filesystem::path kRecordedNetwork = testing::TestData() / "fabric-2.5.5";
 
@@ -29,4 +29,4 @@ inline std::string ContentOf(const std::filesystem::path& file) {
 
 using test::ScratchFolder;
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

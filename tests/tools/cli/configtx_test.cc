@@ -9,7 +9,7 @@
 #include "project/profile_config.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 using ::testing::ElementsAre;
@@ -173,4 +173,4 @@ TEST(YamlTree, SizeNestingAndAliasesAreBounded) {
 }
 
 }  // namespace
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

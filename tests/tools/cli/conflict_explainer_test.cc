@@ -12,15 +12,15 @@
 #include "state/memory_state.h"
 #include "validation/chain_validator.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
 using ::testing::HasSubstr;
 
-class ConflictExplainerTest : public JudgingPeer {
+class ConflictExplainerTest : public ValidatingPeer {
  protected:
-  follower::JudgedBlocks Ledger() const { return peer_->FindChannel("mychannel")->follower()->blocks(); }
+  committer::ValidatedBlocks Ledger() const { return peer_->FindChannel("mychannel")->committer()->blocks(); }
 
   // Expects that a conflict with an earlier block is one with the state before the transaction's block.
   static void ExpectOutdated(const ReadConflict& conflict, const state::StateReader& state) {
@@ -39,12 +39,12 @@ class ConflictExplainerTest : public JudgingPeer {
   // Returns the places of the transactions whose conflict has no earlier transaction.
   std::vector<std::string> ListUnexplained(const std::string& chain) {
     Follow(chain);
-    const follower::JudgedBlocks ledger = Ledger();
+    const committer::ValidatedBlocks ledger = Ledger();
     state::MemoryState state;
     const auto has_id = [&](base::ByteView id, std::uint64_t height) {
       return ledger.Until(height).FindTransaction(id).has_value();
     };
-    validation::ChainJudge judge(state, state::StateDatabase::kLevelDb, has_id, {});
+    validation::ChainValidator validator(state, state::StateDatabase::kLevelDb, has_id, {});
     ConflictExplainer explainer(ledger);
     std::vector<std::string> unexplained;
     for (std::uint64_t number = 0; number < height_; ++number) {
@@ -65,7 +65,7 @@ class ConflictExplainerTest : public JudgingPeer {
           if (earlier.block < number) ExpectOutdated(conflict, state);
         }
       }
-      state.Apply(judge.Judge(block.bytes).value());
+      state.Apply(validator.Validate(block.bytes).value());
     }
     return unexplained;
   }
@@ -88,7 +88,7 @@ TEST_F(ConflictExplainerTest, TxNamesTheKeyAndASearchSaysWhereItHasEnded) {
   EXPECT_THAT(Run({"tx", "6.10"}).out,
               HasSubstr("\nconflict   it has read 'e' (block 4, transaction 1), but block 6, transaction 9 changed"));
 
-  const follower::JudgedBlocks ledger = Ledger();
+  const committer::ValidatedBlocks ledger = Ledger();
   const state::ReadWriteSet results{{{.name = "s",
                                       .reads = {{.key = "never written", .version = {}}},
                                       .range_queries = {},
@@ -104,4 +104,4 @@ TEST_F(ConflictExplainerTest, TxNamesTheKeyAndASearchSaysWhereItHasEnded) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -19,7 +19,7 @@
 #include "privatestore/store/committed_store.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -96,8 +96,8 @@ TEST(Demo, MakesANetworkOfItsOwn) {
   EXPECT_NE(outcome.out.find("peer0.org1 has validated 201 transactions: 201 valid, 0 invalid\n"), std::string::npos)
       << outcome.out;
   runtime::PosixFileSystem files;
-  const auto data = runtime::DataFolder::Open(files, (scratch.path() / "peer0.org1").string()).value();
-  const privatedata::CommittedReader private_data(data->private_data(), "mychannel");
+  const auto data = datafolder::DataFolder::Open(files, (scratch.path() / "peer0.org1").string()).value();
+  const privatestore::CommittedReader private_data(data->private_data(), "mychannel");
   EXPECT_TRUE(private_data.ListMissing(std::nullopt, 1).value().empty());
 }
 
@@ -299,4 +299,4 @@ TEST(Demo, RefusesAForgedBlockAndSaysSo) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

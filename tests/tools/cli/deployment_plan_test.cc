@@ -20,7 +20,7 @@
 #include "dev/chaincode_choice.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using ::testing::Contains;
@@ -498,4 +498,4 @@ TEST_F(DeploymentPlanTest, TheChannelsPolicyDecidesWhenApprovalsAreEnough) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

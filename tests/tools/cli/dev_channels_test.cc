@@ -10,7 +10,7 @@
 #include "ledger/block.h"
 #include "validation/transaction.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 // Adds the values whose content is the network's own with their mod_policy, so that only addresses and keys may differ.
@@ -45,4 +45,4 @@ TEST(DevChannels, TheBuiltInChannelEqualsThatOfTheTestNetwork) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -15,7 +15,7 @@
 #include "dev/plan_file.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 namespace {
 
 using chaincode::Message;
@@ -672,4 +672,4 @@ TEST_F(CheckPackage, JavaMustBuildWithoutTheFoldersAroundIt) {
 }
 
 }  // namespace
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -20,7 +20,7 @@
 #include "project/find_network.h"
 #include "project/plan_text.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 using nlohmann::json;
@@ -411,4 +411,4 @@ TEST_F(DevInitCommand, AFolderWithTheKeysOfAnotherNetworkIsAvoidedEveryTime) {
 }
 
 }  // namespace
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -21,7 +21,7 @@
 #include "simulation/scheduler.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 class DevPartsTest : public ::testing::Test {
@@ -125,4 +125,4 @@ TEST(DevWaitingNotesTest, AWaitIsNotedUntilItEnds) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -31,7 +31,7 @@
 #include "testnet/transactions.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 class DevNetworkTest : public ::testing::Test {
@@ -504,4 +504,4 @@ TEST_F(DevNetworkTest, UsersHaveTheirIdentitiesCanBeRevokedAndKeepTheirKeys) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

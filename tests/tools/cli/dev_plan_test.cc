@@ -22,7 +22,7 @@
 #include "project/texts.h"
 #include "project/yaml_tree.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 constexpr char kMillAndShop[] = R"(organizations:
@@ -51,7 +51,7 @@ class DevPlanTest : public ::testing::Test {
     Put(kPlanFileName, yaml);
     wishes.file = Path(kPlanFileName);
     wishes.first_port = 0;
-    const auto setup = app::SetUp(files_, wishes);
+    const auto setup = tools::SetUp(files_, wishes);
     if (!setup) return setup.error().message;
     plan_ = setup->plan;
     const DevKeys keys = MakeKeys(setup->layout, plan_).value();
@@ -388,4 +388,4 @@ TEST_F(DevPlanTest, AChainGoesOnUnlessWhatItsChannelsNameHasChanged) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "dev/sources/source_watch.h"
 #include "os/event_loop.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using ::testing::ElementsAre;
@@ -211,4 +211,4 @@ TEST(ChaincodeChoiceTest, APolicyThatNoMembersCanSatisfyIsRefused) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

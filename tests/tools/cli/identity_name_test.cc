@@ -5,7 +5,7 @@
 #include "msp/serialized_identity.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 TEST(IdentityName, AnAnonymousOneHasItsUnitAndRoleAndNeverACommonName) {
@@ -24,4 +24,4 @@ TEST(IdentityName, AnAnonymousOneHasItsUnitAndRoleAndNeverACommonName) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

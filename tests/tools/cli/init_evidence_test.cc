@@ -6,7 +6,7 @@
 #include "project/application_evidence.h"
 #include "project/script_commands.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Expects each part in the written file, whose comments are unwrapped. A part that begins with ! must be absent.
@@ -290,4 +290,4 @@ TEST(InitEvidence, ALibraryIsNoChaincode) {
 }
 
 }  // namespace
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

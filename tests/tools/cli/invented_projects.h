@@ -13,7 +13,7 @@
 #include "project/find_network.h"
 #include "project/plan_text.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 using Texts = std::map<std::string, std::string>;
 
@@ -63,4 +63,4 @@ inline std::vector<std::string> ChaincodesFor(const Texts& texts) {
   return chaincodes;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -18,7 +18,7 @@
 #include "simulation/world.h"
 #include "testnet/transactions.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 class KeptStreamsTest : public ::testing::Test, public delivery::DeliverSource {
@@ -200,4 +200,4 @@ TEST_F(KeptStreamsTest, TheRestoredConfigurationDecidesOnAccess) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

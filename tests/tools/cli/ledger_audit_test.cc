@@ -1,4 +1,4 @@
-// `grapevine ledger audit` on a chain that a Fabric peer has judged and stored.
+// `grapevine ledger audit` on a chain that a Fabric peer has validated and stored.
 #include "cli/ledger_audit.h"
 
 #include <gmock/gmock.h>
@@ -17,7 +17,7 @@
 #include "os/posix_files.h"
 #include "validation/ambiguous_chain.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -140,7 +140,7 @@ TEST_F(LedgerAuditTest, AcceptsAnotherCommitHashWhereCouchDbAllowsTwo) {
   EXPECT_THAT(outcome.out, HasSubstr("the codes of 29 blocks, the commit hashes of 27\n"));
 }
 
-TEST_F(LedgerAuditTest, JudgesWhatNobodyHasJudged) {
+TEST_F(LedgerAuditTest, ValidatesWhatNobodyHasValidated) {
   Store([](ledger::BlockView& block) { block.metadata.resize(kCodesSlot); });
   LedgerOptions options;
   options.json = true;
@@ -241,4 +241,4 @@ TEST_F(LedgerAuditTest, AChannelThatCannotBeListedIsNotPassedOver) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -14,21 +14,21 @@
 #include "client/printable.h"
 #include "client/decoding/state_report.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-class LedgerViewsTest : public JudgingPeer {
+class LedgerViewsTest : public ValidatingPeer {
  protected:
   using View = base::Result<json> (*)(const BrowsedLedger&, const LedgerQuestion&);
   using Arguments = std::map<std::string, std::string>;
 
   void SetUp() override { Follow("state"); }
 
-  follower::JudgedBlocks Blocks() const { return peer_->FindChannel("mychannel")->follower()->blocks(); }
+  committer::ValidatedBlocks Blocks() const { return peer_->FindChannel("mychannel")->committer()->blocks(); }
 
   // Returns the error as {"error"}.
   json Ask(View view, const Arguments& arguments, const LedgerViewBounds& bounds = {}) const {
@@ -142,4 +142,4 @@ TEST_F(LedgerViewsTest, FindsWhatIsThereAndExplainsWhatIsNot) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -1,4 +1,4 @@
-// Commands that go over all channels, at a peer whose channels are not alike: one is judged, one begins with a
+// Commands that go over all channels, at a peer whose channels are not alike: one is validated, one begins with a
 // snapshot, one is only passed on, and one is stopped.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,14 +8,14 @@
 
 #include "cli/validating_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 
-class MixedChannelsTest : public JudgingPeer {
+class MixedChannelsTest : public ValidatingPeer {
  protected:
   void SetUp() override {
     const std::filesystem::path folder = world_.folder / "peer";
@@ -85,4 +85,4 @@ TEST_F(MixedChannelsTest, OtherCommandsTellOfAll) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "runtime/operations_peer.h"
 #include "support/listener.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using ::testing::AllOf;
@@ -25,7 +25,7 @@ struct Situation {
   bool is_relay = true;     // for other peers
 };
 
-class NoBlocksTest : public JudgingPeer {
+class NoBlocksTest : public ValidatingPeer {
  protected:
   // In a channel where it is cut off; what it says of that.
   std::string Join(const Situation& situation) {
@@ -175,4 +175,4 @@ TEST_F(NoBlocksTest, TheStatusNamesAnUnseenOrganisationAndNoProbeFails) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

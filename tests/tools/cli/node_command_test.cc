@@ -26,7 +26,7 @@
 #include "cli/testnet_command.h"
 #include "support/listener.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -247,7 +247,7 @@ TEST_F(NodeCommandTest, JoinsShowsFetchesAndLeavesAChannel) {
   for (const char* position : {"oldest", "newest", "config", "0"}) {
     fs::remove(file);
     EXPECT_EQ(RunCommand({"channel", "fetch", position, file, "-c", "mychannel", "--config", config}).status, 0);
-    // With a code for its transaction as soon as that is judged.
+    // With a code for its transaction as soon as that is validated.
     EXPECT_THAT(ContentOf(file).size() - ContentOf(Genesis()).size(), AnyOf(0, 1)) << position;
   }
   const auto missing = RunCommand({"channel", "fetch", "7", file, "-c", "mychannel", "--config", config});
@@ -442,4 +442,4 @@ TEST(CommandLineTest, AMistypedCommandGetsAHint) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -18,7 +18,7 @@
 #include "datafolder/data_folder_check.h"
 #include "datafolder/disk_space.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -28,7 +28,7 @@ using ::testing::IsEmpty;
 
 constexpr uid_t kNobody = 65534;
 
-class OfflineCommandTest : public JudgingPeer {
+class OfflineCommandTest : public ValidatingPeer {
  protected:
   void Stop() {
     admin_.reset();
@@ -73,7 +73,7 @@ TEST_F(OfflineCommandTest, ARunningNodeIsLeftAlone) {
   EXPECT_EQ(Height(), height_);
 }
 
-TEST_F(OfflineCommandTest, RolledBackBlocksAreFetchedAndJudgedAgain) {
+TEST_F(OfflineCommandTest, RolledBackBlocksAreFetchedAndValidatedAgain) {
   Follow("state");
   const std::string value = Run({"state", "get", "-c", "mychannel", "s", "a"}).out;
   Stop();
@@ -134,7 +134,7 @@ TEST_F(OfflineCommandTest, UnpackRestoresTheFilesOfAStoppedPeer) {
   config::Configuration configuration;
   configuration.data_folder = world_.folder / "peer";
   std::ofstream(Ledger() / "blockfile_000000") << std::string(3'500'000, 'x');
-  EXPECT_EQ(runtime::CheckCompression(world_.files, configuration).at(0).rule,
+  EXPECT_EQ(datafolder::CheckCompression(world_.files, configuration).at(0).rule,
             "compressed block files would save about 3 MB");
 }
 
@@ -205,8 +205,8 @@ TEST_F(OfflineCommandTest, DatabasesAreMadeAnew) {
   EXPECT_EQ(Change({"rebuild-dbs"}).status, 0);
   Start("peer");
   EXPECT_EQ(Height(), height_);
-  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
-  EXPECT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; }));
+  const committer::Committer* committer = peer_->FindChannel("mychannel")->committer();
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return committer->height() == height_; }));
   Stop();
   EXPECT_THAT(Change({"upgrade-dbs"}).err, HasSubstr("No upgrade is required"));
 }
@@ -258,7 +258,7 @@ TEST_F(OfflineCommandTest, TheCheckNeverAdvisesToGiveAwayTheFolderAbove) {
   if (geteuid() == 0) {
     ASSERT_TRUE(user.Become({.user = kNobody, .group = kNobody, .name = "nobody"}));
   }
-  EXPECT_THAT(runtime::CheckDataFolder(above / "two").obstacle.value().remedy,
+  EXPECT_THAT(datafolder::CheckDataFolder(above / "two").obstacle.value().remedy,
               HasSubstr("install -d -o " + runtime::NameOfUser(geteuid()) + " " + (above / "two").string()));
 }
 
@@ -310,4 +310,4 @@ TEST_F(OfflineCommandTest, TheLedgerOfAnEarlierNetworkIsToldAtTheJoin) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 
 #include "support/peer_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 class OrdererSettingsTest : public ::testing::Test {
@@ -48,4 +48,4 @@ TEST_F(OrdererSettingsTest, AMistakeNamesItsSetting) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

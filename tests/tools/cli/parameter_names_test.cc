@@ -9,7 +9,7 @@
 
 #include "cli/temporary_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 // Returns the names that the parameters of Shop's function Sell get from the files.
@@ -63,4 +63,4 @@ TEST(ParameterNamesTest, LeavesMalformedMetadataAlone) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

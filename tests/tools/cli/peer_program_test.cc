@@ -15,7 +15,7 @@
 #include "client/package_archive.h"
 #include "client/user_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using ::testing::ElementsAre;
@@ -207,4 +207,4 @@ TEST(ConnectionProfile, IsReadAsApplicationsHaveIt) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -34,7 +34,7 @@
 #include "wire/decode.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using ::testing::AllOf;
@@ -428,4 +428,4 @@ TEST_F(GatewaySubmission, OutcomeTellsValidFromInvalidAndMissing) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "state/memory_state.h"
 #include "validation/chain_validator.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
@@ -21,9 +21,9 @@ using ::testing::HasSubstr;
 using ::testing::MatchesRegex;
 
 // Offers blocks but no keys, as a Fabric peer does.
-class OnlyBlocks final : public follower::testing::EmptyState {
+class OnlyBlocks final : public committer::testing::EmptyState {
  public:
-  explicit OnlyBlocks(follower::JudgedBlocks blocks) : blocks_(std::move(blocks)) {}
+  explicit OnlyBlocks(committer::ValidatedBlocks blocks) : blocks_(std::move(blocks)) {}
   std::uint64_t height() const override { return blocks_.height(); }
   base::Result<base::Bytes> Read(std::uint64_t number) const override { return blocks_.Read(number); }
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView, base::ByteView) const override {
@@ -31,12 +31,12 @@ class OnlyBlocks final : public follower::testing::EmptyState {
   }
 
  private:
-  follower::JudgedBlocks blocks_;
+  committer::ValidatedBlocks blocks_;
 };
 
-class PolicyExplainerTest : public JudgingPeer {
+class PolicyExplainerTest : public ValidatingPeer {
  protected:
-  follower::JudgedBlocks Ledger() const { return peer_->FindChannel("mychannel")->follower()->blocks(); }
+  committer::ValidatedBlocks Ledger() const { return peer_->FindChannel("mychannel")->committer()->blocks(); }
 
   // Expects that the earlier state has the metadata of each key that the block writes.
   static void ExpectSameMetadata(const validation::ParsedBlock& block, const state::StateReader& state,
@@ -58,12 +58,12 @@ class PolicyExplainerTest : public JudgingPeer {
   }
 
   // Validates the chain again, and expects the same failures from what the complete ledger has. Returns their number.
-  std::size_t ExpectExplainedAsValidated(const follower::JudgedState& ledger) const {
+  std::size_t ExpectExplainedAsValidated(const committer::StateView& ledger) const {
     state::MemoryState state;
     const auto has_id = [&](base::ByteView id, std::uint64_t height) {
       return Ledger().Until(height).FindTransaction(id).has_value();
     };
-    validation::ChainJudge judge(state, state::StateDatabase::kLevelDb, has_id, {});
+    validation::ChainValidator validator(state, state::StateDatabase::kLevelDb, has_id, {});
     EarlierState earlier(ledger, {});
     PolicyExplainer explainer(ledger);
     std::size_t failures = 0;
@@ -71,8 +71,8 @@ class PolicyExplainerTest : public JudgingPeer {
       const base::Bytes block = ledger.Read(number).value();
       earlier.MoveTo(number);
       ExpectSameMetadata(validation::ParsedBlock::Parse(block).value(), state, earlier);
-      state.Apply(judge.Judge(block).value());
-      for (const validation::PolicyFailure& failure : judge.policy_failures()) {
+      state.Apply(validator.Validate(block).value());
+      for (const validation::PolicyFailure& failure : validator.policy_failures()) {
         const json explained = explainer.Explain({number, failure.transaction});
         EXPECT_EQ(explained.value("failed", ""), validation::NameOfPolicy(failure)) << number << explained;
         EXPECT_FALSE(explained.contains("note")) << explained;
@@ -144,4 +144,4 @@ TEST_F(PolicyExplainerTest, NamesThePolicyOfThatBlockAndItsEndorsers) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

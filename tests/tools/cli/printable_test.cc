@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 TEST(PrintableTest, LeavesTextAsItIs) {
@@ -32,4 +32,4 @@ TEST(PrintableTest, TellsTextFromOtherBytes) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

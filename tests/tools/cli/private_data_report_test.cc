@@ -6,17 +6,17 @@
 
 #include "simulation/simulated_disk.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 TEST(PrivateDataReportTest, SaysSinceWhenSetsAreMissing) {
   simulation::SimulatedDisk disk;
   const auto index = disk.OpenIndex("private_data").value();
-  privatedata::CommittedStore store(*index, "mychannel");
+  privatestore::CommittedStore store(*index, "mychannel");
   ASSERT_TRUE(store.Load());
   const std::vector<std::pair<std::uint64_t, int>> hours = {{7, 20}, {8, 10}, {9, 15}};
   for (const auto& [block, hour] : hours) {
-    privatedata::MissingRecord record;
+    privatestore::MissingRecord record;
     record.tx_id = "tx";
     record.hash = "hash";
     record.since = base::WallTime(std::chrono::hours(24 * 20'000 + hour));
@@ -40,11 +40,11 @@ TEST(PrivateDataReportTest, SaysNothingOfTheComparisonBeforeTheFirstJobOfTheStor
   simulation::SimulatedDisk disk;
   const auto index = disk.OpenIndex("private_data").value();
   PrivateDataFacts facts;
-  facts.store = privatedata::CommittedReader(*index, "mychannel");
+  facts.store = privatestore::CommittedReader(*index, "mychannel");
   EXPECT_FALSE(DescribePrivateData(facts).value().contains("comparing"));
   facts.height = 1;
   EXPECT_EQ(DescribePrivateData(facts).value()["comparing"], false);
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

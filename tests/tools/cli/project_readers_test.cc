@@ -9,7 +9,7 @@
 #include "project/configtx.h"
 #include "project/fablo.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 using ::testing::HasSubstr;
@@ -85,4 +85,4 @@ orgs: [{organization: {name: Mill, domain: mill.test}, peer: {instances: 1}, too
 }
 
 }  // namespace
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

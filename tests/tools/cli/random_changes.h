@@ -17,7 +17,7 @@
 #include "client/reconfig/setting_edits.h"
 #include "testnet/channel_config.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 inline constexpr base::WallTime kChangeTime = std::chrono::sys_days(std::chrono::January / 1 / 2026);
 
@@ -120,4 +120,4 @@ inline ConfigGroup ChangeAtRandom(const ConfigGroup& current, std::mt19937_64& r
   return draft.channel;
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -4,7 +4,7 @@
 
 #include "cli/validating_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
@@ -12,7 +12,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-using RelayCommandTest = JudgingPeer;
+using RelayCommandTest = ValidatingPeer;
 
 std::string RuleOf(const json& relay, const std::string& severity) {
   std::string rules;
@@ -52,4 +52,4 @@ TEST_F(RelayCommandTest, TellsTheSameAsJson) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -24,7 +24,7 @@
 #include "support/manual_time_loop.h"
 #include "testnet/network.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -262,4 +262,4 @@ TEST_F(ReplayOrdererTest, TheGenesisBlockMayComeFromElsewhere) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,10 +5,10 @@
 #include "cli/validating_peer.h"
 #include "admin/stalled_siblings.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
-class SiblingWarningsTest : public JudgingPeer {
+class SiblingWarningsTest : public ValidatingPeer {
  protected:
   // Returns the status of a static leader beside one sibling.
   std::string StatusBesideSibling(bool pushes, bool is_fabric) {
@@ -61,4 +61,4 @@ TEST_F(SiblingWarningsTest, AFollowerWithoutBlocksIsNamedWithTheKeyUntilItHasThe
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

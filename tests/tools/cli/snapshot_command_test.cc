@@ -12,7 +12,7 @@
 #include "os/posix_files.h"
 #include "datafolder/snapshot_maker.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -27,7 +27,7 @@ std::map<std::string, std::string> FilesOf(const fs::path& folder) {
   return files;
 }
 
-class SnapshotCommandTest : public JudgingPeer {
+class SnapshotCommandTest : public ValidatingPeer {
  protected:
   std::vector<std::string> LedgersOf(const std::string& peer) const {
     std::vector<std::string> names;
@@ -75,7 +75,7 @@ TEST_F(SnapshotCommandTest, KeepsNoRequestedSnapshotFromBeingMade) {
   const fs::path temp = world_.folder / "peer/snapshots/temp/mychannel";
   const fs::path completed = world_.folder / "peer/snapshots/completed/mychannel";
   auto draft = runtime::FolderDraft::Make(files, temp / runtime::kDraftEnd).value();
-  runtime::SnapshotStore store(files, peer_->configuration());
+  datafolder::SnapshotStore store(files, peer_->configuration());
   fs::create_directories(completed / "_unfinished");  // earlier releases have their drafts there
   for (const fs::path& place : {temp, completed}) {
     fs::create_directory(place / "requested_unfinished");
@@ -85,7 +85,7 @@ TEST_F(SnapshotCommandTest, KeepsNoRequestedSnapshotFromBeingMade) {
   EXPECT_FALSE(fs::exists(temp / "requested_unfinished"));
   EXPECT_TRUE(fs::is_empty(completed));
   EXPECT_TRUE(fs::exists(draft->path())) << "somebody works on it";
-  const auto moment = peer_->FindChannel("mychannel")->follower()->blocks().AtOneMoment();
+  const auto moment = peer_->FindChannel("mychannel")->committer()->blocks().AtOneMoment();
   const auto made = store.Make("mychannel", *moment);
   EXPECT_TRUE(made) << made.error().message;
   EXPECT_TRUE(fs::exists(completed / "45/public_state.data"));
@@ -95,9 +95,9 @@ TEST_F(SnapshotCommandTest, KeepsNoRequestedSnapshotFromBeingMade) {
 TEST_F(SnapshotCommandTest, WritesNothingBelowCompletedBeforeItIsComplete) {
   Follow("state");
   runtime::PosixFileSystem files;
-  runtime::SnapshotStore store(files, peer_->configuration());
+  datafolder::SnapshotStore store(files, peer_->configuration());
   store.Stop();
-  EXPECT_FALSE(store.Make("mychannel", *peer_->FindChannel("mychannel")->follower()->blocks().AtOneMoment()));
+  EXPECT_FALSE(store.Make("mychannel", *peer_->FindChannel("mychannel")->committer()->blocks().AtOneMoment()));
   EXPECT_TRUE(fs::exists(world_.folder / "peer/snapshots/temp"));
   EXPECT_FALSE(fs::exists(world_.folder / "peer/snapshots/completed"));
 }
@@ -138,8 +138,8 @@ TEST_F(SnapshotCommandTest, JoinsByFabricsSnapshot) {
   EXPECT_THAT(joined.out, AllOf(StartsWith("joined channel mychannel: height 46\nnote: "),
                                 HasSubstr("grapevine.acceptShortHistories")))
       << joined.err;
-  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; }));
+  const committer::Committer* committer = peer_->FindChannel("mychannel")->committer();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return committer->height() == height_; }));
   EXPECT_EQ(Run({"state", "get", "-c", "mychannel", "s", "a"}).out, "value    5\nversion  block 9, transaction 0\n");
   EXPECT_THAT(Run({"channel", "getinfo", "-c", "mychannel"}).out, HasSubstr("{\"height\":46,"));
   EXPECT_THAT(Run({"channel", "fetch", "newest", "-c", "mychannel"}).err, HasSubstr("no block yet"));
@@ -176,8 +176,8 @@ TEST_F(SnapshotCommandTest, GoesOnBehindAPeersSnapshot) {
   EXPECT_THAT(Run({"tx", IdOf(5, 0)}).err, HasSubstr("no transaction"));
   EXPECT_EQ(RunJson({"state", "get", "-c", "mychannel", "s", "a", "--history"})["historyComplete"], false);
 
-  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->shown().height == height_; }, std::chrono::minutes(5)));
+  const committer::Committer* committer = peer_->FindChannel("mychannel")->committer();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return committer->shown().height == height_; }, std::chrono::minutes(5)));
   // The failed command must leave no position that overrides --from.
   const std::string position = world_.folder / "position";
   const Outcome refused = Run({"channel", "tail", "-c", "mychannel", "--no-wait", "--resume", position});
@@ -225,4 +225,4 @@ TEST_F(SnapshotCommandTest, TheHistoryBeginsWithTheSnapshotThatReplacesALedger) 
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 TEST(StateFileTest, ValuesKeepTheirDigitsAndOrderInEveryEncoding) {
@@ -88,4 +88,4 @@ TEST(StateFileTest, AnErrorNamesTheEntryOrTheLine) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

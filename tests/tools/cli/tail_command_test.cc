@@ -1,4 +1,4 @@
-// `grapevine channel tail`, asked of a real peer that judges a recorded chain.
+// `grapevine channel tail`, asked of a real peer that validates a recorded chain.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -22,7 +22,7 @@
 #include "crypto/hash.h"
 #include "client/decoding/transaction_lines.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
@@ -73,7 +73,7 @@ class Pipe final : public std::streambuf {
   std::atomic<std::size_t> lines_ = 0;
 };
 
-class TailCommandTest : public JudgingPeer {
+class TailCommandTest : public ValidatingPeer {
  protected:
   static std::vector<std::string> Tail(const std::vector<std::string>& more) {
     std::vector<std::string> arguments = {"channel", "tail", "-c", "mychannel"};
@@ -257,7 +257,7 @@ TEST_F(TailCommandTest, BeginsWhereItIsTold) {
 
 TEST_F(TailCommandTest, AnswersInPartsOfAnySize) {
   Follow("state");
-  const follower::JudgedBlocks blocks = peer_->FindChannel("mychannel")->follower()->blocks();
+  const committer::ValidatedBlocks blocks = peer_->FindChannel("mychannel")->committer()->blocks();
   for (const FeedBounds& bounds : {FeedBounds{.answer_bytes = 1, .read_bytes = 1UL << 20},
                                    FeedBounds{.answer_bytes = 10'000, .read_bytes = 1UL << 20},
                                    FeedBounds{.answer_bytes = 1UL << 20, .read_bytes = 1}}) {
@@ -343,15 +343,15 @@ TEST_F(TailCommandTest, WithoutWaitingItStillPrintsEveryStoredBlock) {
   Start("peer");
   ASSERT_TRUE(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")));
   Offer(1, 2);
-  follower::Follower& follower = *peer_->FindChannel("mychannel")->follower();
-  follower.HoldAt(2);
+  committer::Committer& committer = *peer_->FindChannel("mychannel")->committer();
+  committer.HoldAt(2);
   world_.Offer(*peer_, 2, ContentOf(chain_ / "blocks" / "2.block"));
   ASSERT_TRUE(world_.Reaches(*peer_, 3));
   Pipe pipe(world_.manual_time, SIZE_MAX);
   Begin(pipe, {"--no-wait"});
   ASSERT_TRUE(
       world_.loop.RunUntil([&] { return status_ || pipe.lines() == PlacesFrom({0, 0}, 2).size(); }, test::kDeadline));
-  follower.HoldAt(UINT64_MAX);
+  committer.HoldAt(UINT64_MAX);
   ASSERT_TRUE(Ends());
   EXPECT_EQ(PlacesOf(pipe.text()), PlacesFrom({0, 0}, 3));
 }
@@ -364,4 +364,4 @@ TEST(CommandOutput, OutputThatCannotBeWrittenFailsTheCommand) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

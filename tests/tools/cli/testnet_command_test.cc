@@ -18,7 +18,7 @@
 #include "testnet/channel_config.h"
 #include "testnet/network.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -162,4 +162,4 @@ TEST_F(TestnetCommandTest, SaysWhatItCannotWrite) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -1,5 +1,5 @@
 // `grapevine tx`, `state get`, `privatedata status` and the codes of `node status`, asked of a real peer that has
-// judged a recorded chain.
+// validated a recorded chain.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 
 #include "cli/validating_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using nlohmann::json;
@@ -20,7 +20,7 @@ using ::testing::AnyOf;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-using TransactionCommandTest = JudgingPeer;
+using TransactionCommandTest = ValidatingPeer;
 
 TEST_F(TransactionCommandTest, SaysWhatBecameOfATransaction) {
   Follow("state");
@@ -109,13 +109,13 @@ TEST_F(TransactionCommandTest, CountsTheCodesInTheStatus) {
 
 TEST_F(TransactionCommandTest, AnswersAgainOnceTheStateIsBuiltAnew) {
   Follow("state");
-  follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
-  follower->Rebuild("a test wants it");
+  committer::Committer* committer = peer_->FindChannel("mychannel")->committer();
+  committer->Rebuild("a test wants it");
   const Outcome meanwhile = Run({"tx", IdOf(5, 0)});
   EXPECT_THAT(meanwhile.out + meanwhile.err,
               AnyOf(StartsWith("valid: "), HasSubstr(" is validated yet"), HasSubstr("no transaction '")));
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; })) << follower->status().reason;
-  EXPECT_FALSE(follower->status().is_trouble());
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return committer->height() == height_; })) << committer->status().reason;
+  EXPECT_FALSE(committer->status().is_trouble());
   EXPECT_THAT(Run({"tx", IdOf(5, 0)}).out, StartsWith("valid: "));
   EXPECT_EQ(RunJson({"node", "status"})["channels"][0]["validation"]["transactions"]["valid"], 170);
 }
@@ -151,8 +151,8 @@ TEST_F(TransactionCommandTest, ShowsWhatPrivateDataIsMissing) {
 
 TEST_F(TransactionCommandTest, ShowsALossAndAcceptsIt) {
   Follow("state");
-  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->shown().height == height_; }, std::chrono::minutes(2)));
+  const committer::Committer* committer = peer_->FindChannel("mychannel")->committer();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return committer->shown().height == height_; }, std::chrono::minutes(2)));
   const json loss = RunJson({"privatedata", "accept-loss", "-c", "mychannel", "s", "c"});
   ASSERT_EQ(loss["state"], "incomplete");
   const std::string last = std::max(loss["lastBlock"], loss["lastSetBlock"]).dump();
@@ -168,4 +168,4 @@ TEST_F(TransactionCommandTest, ShowsALossAndAcceptsIt) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

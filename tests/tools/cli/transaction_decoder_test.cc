@@ -9,7 +9,7 @@
 #include "msp/idemix_vectors.h"
 #include "ordering/test_channel.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 TEST(TransactionDecoder, AnIdemixMspHasItsOwnFieldNames) {
@@ -18,7 +18,7 @@ TEST(TransactionDecoder, AnIdemixMspHasItsOwnFieldNames) {
       chain.blocks.NextConfig({{{"Application", "Org2MSP"}, "MSP", msp::IdemixDefinition("Org2MSP")}}));
   nlohmann::json description;
   // Block 0 has no predecessor, so the whole configuration is listed.
-  AddDecoded(follower::testing::EmptyState(), 0,
+  AddDecoded(committer::testing::EmptyState(), 0,
              validation::ParseTransaction(ledger::ParseBlock(block).value().transactions.at(0)), description);
   std::vector<std::string> fields;
   for (const nlohmann::json& change : description.at("update").at("changes")) {
@@ -29,4 +29,4 @@ TEST(TransactionDecoder, AnIdemixMspHasItsOwnFieldNames) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 TEST(TransactionTimeTest, TimesDatesAndDistancesAreRead) {
@@ -25,4 +25,4 @@ TEST(TransactionTimeTest, TimesDatesAndDistancesAreRead) {
 }
 
 }  // namespace
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -1,4 +1,4 @@
-// A real peer that judges a recorded chain, and the commands that ask it.
+// A real peer that validates a recorded chain, and the commands that ask it.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -16,9 +16,9 @@
 #include "admin/admin_service.h"
 #include "runtime/peer_world.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
-class JudgingPeer : public ::testing::Test {
+class ValidatingPeer : public ::testing::Test {
  protected:
   // Takes the place of the one before. `name` is its data folder.
   void Start(const std::string& name) {
@@ -40,14 +40,14 @@ class JudgingPeer : public ::testing::Test {
     index_ = nlohmann::json::parse(ContentOf(chain_ / "index.json"));
     height_ = index_["blocks"].size();
   }
-  // Gives it the blocks of the chain up to `height`, and waits until they are judged.
+  // Gives it the blocks of the chain up to `height`, and waits until they are validated.
   void Offer(std::uint64_t first, std::uint64_t height) {
     for (std::uint64_t number = first; number < height; ++number) {
       world_.Offer(*peer_, number, ContentOf(chain_ / "blocks" / (std::to_string(number) + ".block")));
     }
-    const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
-    ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height; }))
-        << follower->height() << ": " << follower->status().reason;
+    const committer::Committer* committer = peer_->FindChannel("mychannel")->committer();
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return committer->height() == height; }))
+        << committer->height() << ": " << committer->status().reason;
   }
   void Follow(const std::string& chain) {
     Read(chain);
@@ -93,4 +93,4 @@ class JudgingPeer : public ::testing::Test {
   std::uint64_t height_ = 0;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

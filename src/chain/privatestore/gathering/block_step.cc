@@ -9,7 +9,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -37,7 +37,7 @@ ByteView DefinedBy(ByteView name_space, ByteView key) {
 }
 
 // Whether a collection that did not admit the organisation does so after this transaction of `block`.
-Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint64_t block, follower::JudgedState& chain,
+Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint64_t block, committer::StateView& chain,
                           const std::string& organization) {
   for (const state::NamespaceSet& part : transaction.results->namespaces) {
     for (const state::KeyWrite& write : part.writes) {
@@ -66,7 +66,7 @@ bool IsValid(const validation::ParsedBlock& block, std::size_t index) {
 
 // Returns the place from which a set's purges and expiry count. A duplicate has the values of the first transaction
 // with its id, so they must go with those. If the snapshot has that transaction, its last block stands in.
-Result<SetPlace> FindOrigin(follower::JudgedState& chain, const validation::ParsedBlock& block, const SetPlace& place) {
+Result<SetPlace> FindOrigin(committer::StateView& chain, const validation::ParsedBlock& block, const SetPlace& place) {
   if (IsValid(block, place.transaction)) return place;
   const ByteView id = block.transactions[place.transaction].id;
   auto first = chain.FindTransaction(id);
@@ -120,7 +120,7 @@ class SetOfSnapshot {
 
 }  // namespace
 
-Result<validation::ParsedBlock> ReadParsed(follower::JudgedState& chain, std::uint64_t number) {
+Result<validation::ParsedBlock> ReadParsed(committer::StateView& chain, std::uint64_t number) {
   GRAPEVINE_ASSIGN(auto&& block, chain.Read(number));
   return validation::ParsedBlock::Parse(std::move(block));
 }
@@ -500,4 +500,4 @@ Result<void> BlockStep::TakeRenewed(const SetPlace& place, ByteView rwset) {
   return outcome ? Result<void>() : std::unexpected(outcome.error());
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

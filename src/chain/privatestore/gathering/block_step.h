@@ -15,9 +15,9 @@
 #include "privatestore/store/imported_sets.h"
 #include "validation/parsed_block.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
-base::Result<validation::ParsedBlock> ReadParsed(follower::JudgedState& chain, std::uint64_t number);
+base::Result<validation::ParsedBlock> ReadParsed(committer::StateView& chain, std::uint64_t number);
 // Returns the purges of a block's valid transactions, in their order.
 std::vector<KeyPurge> FindPurges(const validation::ParsedBlock& block);
 MissingSet DescribeMissing(const SetPlace& place, const MissingRecord& record, const CollectionRights& rights);
@@ -31,7 +31,7 @@ struct GatherJob {
   LedgerBinding& binding;
   SnapshotSets& snapshot;
   const std::string& organization;
-  follower::JudgedState& chain;
+  committer::StateView& chain;
   base::WallTime now;
   RightsFinder rights{chain};
   Gathered gathered{};
@@ -93,4 +93,4 @@ class BlockStep {
   bool has_sampled_ = false;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

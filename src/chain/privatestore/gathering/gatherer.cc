@@ -12,7 +12,7 @@
 #include "privatestore/gathering/renewed_values.h"
 #include "privatestore/gathering/store_comparison.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -25,7 +25,7 @@ constexpr ByteView kCopyingKeys = "copying";
 constexpr ByteView kKeysCopied = "copied";
 
 // A world state that is being rebuilt cannot tell which values later blocks renew, so expiry does not pass its height.
-Result<bool> ExpireSets(CommittedStore& store, follower::JudgedState& chain, RightsFinder& rights, std::uint64_t next,
+Result<bool> ExpireSets(CommittedStore& store, committer::StateView& chain, RightsFinder& rights, std::uint64_t next,
                         std::size_t max) {
   RenewedValues renewed(store, chain, rights);
   const std::uint64_t end = std::min(next, chain.height());
@@ -42,9 +42,9 @@ Result<void> UnlessBlockIsDamaged(const base::Error& error) {
 
 // Returns the height below which a Fabric peer has committed the blocks.
 Result<std::uint64_t> ReadTakenOverHeight(const ledger::BlockReader& blocks) {
-  auto trusted = follower::ReadTrustedHeight(blocks);
+  auto trusted = committer::ReadTrustedHeight(blocks);
   if (!trusted || *trusted == 0) return trusted;  // A ledger that was joined again lacks the Fabric peer's values.
-  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(follower::kContinuedBlocksNote));
+  GRAPEVINE_ASSIGN(const auto& note, blocks.ReadNote(committer::kContinuedBlocksNote));
   const std::uint64_t continued = base::ParseNumber<std::uint64_t>(note).value_or(0);
   if (continued <= *trusted) return trusted;
   GRAPEVINE_ASSIGN(const auto& last, blocks.index().FindEntry(continued - 1));
@@ -52,7 +52,7 @@ Result<std::uint64_t> ReadTakenOverHeight(const ledger::BlockReader& blocks) {
 }
 
 Result<std::vector<MissingSet>> DescribeAllMissing(
-    const Result<std::vector<std::pair<SetPlace, MissingRecord>>>& records, follower::JudgedState& chain) {
+    const Result<std::vector<std::pair<SetPlace, MissingRecord>>>& records, committer::StateView& chain) {
   if (!records) return std::unexpected(records.error());
   RightsFinder finder(chain);
   std::vector<MissingSet> sets;
@@ -96,7 +96,7 @@ void Gatherer::Reload() {
   passes_->comparison.reset();
 }
 
-GatherJob Gatherer::NewJob(follower::JudgedState& chain, base::WallTime now) {
+GatherJob Gatherer::NewJob(committer::StateView& chain, base::WallTime now) {
   return {.store = store_,
           .pushed = pushed_,
           .imported = {index_, channel_},
@@ -108,7 +108,7 @@ GatherJob Gatherer::NewJob(follower::JudgedState& chain, base::WallTime now) {
           .now = now};
 }
 
-Result<bool> Gatherer::Confirm(follower::JudgedState& chain) { return passes_->binding.Confirm(store_, chain); }
+Result<bool> Gatherer::Confirm(committer::StateView& chain) { return passes_->binding.Confirm(store_, chain); }
 
 bool Gatherer::is_confirmed() const { return passes_->binding.is_confirmed(); }
 
@@ -129,7 +129,7 @@ std::uint64_t Gatherer::waiting_from() const {
   return hidden_to() > 0 ? std::min(imported_from_, gathered_to()) : imported_from_;
 }
 
-Result<bool> Gatherer::NoticeLoss(follower::JudgedState& chain, std::uint64_t noted, base::WallTime now) {
+Result<bool> Gatherer::NoticeLoss(committer::StateView& chain, std::uint64_t noted, base::WallTime now) {
   GRAPEVINE_TRY(store_.Load());
   GRAPEVINE_ASSIGN(const auto& damage, store_.DamageMark());
   const std::optional<GatherProgress> known = store_.progress();
@@ -152,7 +152,7 @@ Result<bool> Gatherer::NoticeLoss(follower::JudgedState& chain, std::uint64_t no
 }
 
 // All blocks are looked at again: any of them may have had what is gone.
-Result<void> Gatherer::Mend(follower::JudgedState& chain, GatherProgress progress, const std::string& damage) {
+Result<void> Gatherer::Mend(committer::StateView& chain, GatherProgress progress, const std::string& damage) {
   progress.damage = damage;
   progress.Revisit(0);
   passes_->binding.Reload();
@@ -178,7 +178,7 @@ Result<void> Gatherer::EndLoss(bool is_in_vain) {
   return store_.WriteProgress(progress);
 }
 
-Result<Gathered> Gatherer::Gather(follower::JudgedState& chain, base::WallTime now) {
+Result<Gathered> Gatherer::Gather(committer::StateView& chain, base::WallTime now) {
   GRAPEVINE_TRY(store_.Load());
   const std::uint64_t height = chain.height();
   if (height == 0) return Gathered();
@@ -340,7 +340,7 @@ Result<void> Gatherer::UsePassedImports(GatherJob& job) {
   return {};
 }
 
-Result<Gathered> Gatherer::LookAgain(follower::JudgedState& chain, const std::string& tx_id, base::WallTime now) {
+Result<Gathered> Gatherer::LookAgain(committer::StateView& chain, const std::string& tx_id, base::WallTime now) {
   GRAPEVINE_TRY(store_.Load());
   const auto committed = chain.FindTransaction(tx_id);
   if (!committed && committed.error().code != ErrorCode::kNotFound) return std::unexpected(committed.error());
@@ -351,7 +351,7 @@ Result<Gathered> Gatherer::LookAgain(follower::JudgedState& chain, const std::st
   return std::move(job.gathered);
 }
 
-Result<std::vector<bool>> Gatherer::Complete(follower::JudgedState& chain, std::span<const ReceivedSet> sets) {
+Result<std::vector<bool>> Gatherer::Complete(committer::StateView& chain, std::span<const ReceivedSet> sets) {
   GRAPEVINE_TRY(store_.Load());
   GatherJob job = NewJob(chain, {});
   std::vector<bool> right;
@@ -371,14 +371,14 @@ Result<std::vector<bool>> Gatherer::Complete(follower::JudgedState& chain, std::
   return right;
 }
 
-Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, follower::JudgedState& chain,
+Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, committer::StateView& chain,
                                                 const std::optional<SetPlace>& after, std::size_t max) {
   return DescribeAllMissing(store.ListMissing(after, max), chain);
 }
 
-Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, follower::JudgedState& chain,
+Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, committer::StateView& chain,
                                                      const SetPlace& after, std::size_t max) {
   return DescribeAllMissing(store.ListLaterMissing(after, max), chain);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -21,7 +21,7 @@
 #include "privatestore/store/committed_store.h"
 #include "privatestore/store/transient_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 struct GatherJob;
 
@@ -45,12 +45,12 @@ class Gatherer {
 
   // Call this first in each job, and do nothing else unless it returns true. If the store was derived from another
   // ledger, each call hides a part of its sets. Gather then brings back the keys that this ledger proves.
-  base::Result<bool> Confirm(follower::JudgedState& chain);
+  base::Result<bool> Confirm(committer::StateView& chain);
   // Call this next. Compares what is here with what should be: blocks below `noted` were looked at,
   // according to a note that outlives the store. After a loss all blocks are looked at again that may have something to
   // do with it (GatherProgress::lost_to). False: the store is damaged, and as long as the chain tells of fewer blocks
   // than were looked at, nothing else can be done with it.
-  base::Result<bool> NoticeLoss(follower::JudgedState& chain, std::uint64_t noted, base::WallTime now);
+  base::Result<bool> NoticeLoss(committer::StateView& chain, std::uint64_t noted, base::WallTime now);
   // Reads once how far a Fabric peer has committed this ledger, and withdraws what a take-over by release 0.7 has
   // accepted. Call it before a loss is accepted. Gather calls it too.
   base::Result<void> NoticeTakeOver();
@@ -59,12 +59,12 @@ class Gatherer {
 
   // Looks at the next blocks, as many as one job should: new ones first, then older ones that have not been looked at,
   // or in which more is of interest since a collection has admitted the organisation.
-  base::Result<Gathered> Gather(follower::JudgedState& chain, base::WallTime now);
+  base::Result<Gathered> Gather(committer::StateView& chain, base::WallTime now);
   // A set of this transaction was pushed just now: too late, if the transaction is committed.
-  base::Result<Gathered> LookAgain(follower::JudgedState& chain, const std::string& tx_id, base::WallTime now);
+  base::Result<Gathered> LookAgain(committer::StateView& chain, const std::string& tx_id, base::WallTime now);
   // Tells for each set whether it is what was committed, or is no longer missing. Each key that the chain proves is
   // kept.
-  base::Result<std::vector<bool>> Complete(follower::JudgedState& chain, std::span<const ReceivedSet> sets);
+  base::Result<std::vector<bool>> Complete(committer::StateView& chain, std::span<const ReceivedSet> sets);
   // Returns the sets of which the last call of Complete got only a part, and nothing wrong.
   std::vector<SetPlace> TakePartial() { return std::exchange(partial_, {}); }
 
@@ -84,7 +84,7 @@ class Gatherer {
  private:
   struct Passes;
 
-  GatherJob NewJob(follower::JudgedState& chain, base::WallTime now);
+  GatherJob NewJob(committer::StateView& chain, base::WallTime now);
   bool IsRestoringSnapshot() const;
   base::Result<void> LookAtNewBlocks(GatherJob& job);
   base::Result<void> LookAtSnapshot(GatherJob& job);
@@ -94,7 +94,7 @@ class Gatherer {
   // Returns the next block for which imported sets wait although Gather will not come to it.
   base::Result<std::optional<std::uint64_t>> FindPassedImport(std::uint64_t height);
   base::Result<void> UsePassedImports(GatherJob& job);
-  base::Result<void> Mend(follower::JudgedState& chain, GatherProgress progress, const std::string& damage);
+  base::Result<void> Mend(committer::StateView& chain, GatherProgress progress, const std::string& damage);
 
   CommittedStore store_;
   std::string organization_;
@@ -109,10 +109,10 @@ class Gatherer {
 };
 
 // Missing sets that are known already, newest blocks first, behind `after` if that is set. Any thread.
-base::Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, follower::JudgedState& chain,
+base::Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, committer::StateView& chain,
                                                       const std::optional<SetPlace>& after, std::size_t max);
 // Lists them in the opposite order.
-base::Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, follower::JudgedState& chain,
+base::Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, committer::StateView& chain,
                                                            const SetPlace& after, std::size_t max);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

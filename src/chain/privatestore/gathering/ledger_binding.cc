@@ -4,15 +4,15 @@
 
 #include "msp/block.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ErrorCode;
 using base::Result;
 
 // Returns an empty hash if the block is damaged or not here.
-Result<std::string> LedgerBinding::HashOf(follower::JudgedState& chain, std::uint64_t number) const {
+Result<std::string> LedgerBinding::HashOf(committer::StateView& chain, std::uint64_t number) const {
   if (number < chain.first_block()) {
-    const follower::SnapshotInfo* const snapshot = chain.beginning();
+    const committer::SnapshotInfo* const snapshot = chain.beginning();
     return snapshot != nullptr && snapshot->last_block == number ? snapshot->last_block_hash : "";
   }
   GRAPEVINE_ASSIGN(const auto& entry, blocks_ ? blocks_->index().FindEntry(number) : std::nullopt);
@@ -25,20 +25,20 @@ Result<std::string> LedgerBinding::HashOf(follower::JudgedState& chain, std::uin
 }
 
 // Returns whether the ledger has so many blocks, validated or not.
-Result<bool> LedgerBinding::Reaches(const follower::JudgedState& chain, std::uint64_t height) const {
+Result<bool> LedgerBinding::Reaches(const committer::StateView& chain, std::uint64_t height) const {
   if (chain.height() >= height || !blocks_) return true;
   GRAPEVINE_ASSIGN(const auto& files, blocks_->index().FilesInfo());
   return files && !files->no_blocks && files->last_block + 1 >= height;
 }
 
-Result<bool> LedgerBinding::HasMarkedBlock(follower::JudgedState& chain, const GatherProgress& progress) const {
+Result<bool> LedgerBinding::HasMarkedBlock(committer::StateView& chain, const GatherProgress& progress) const {
   auto reaches = Reaches(chain, std::max(progress.next, progress.marked_block + 1));
   if (!reaches || !*reaches || progress.marked_hash.empty()) return reaches;
   GRAPEVINE_ASSIGN(const auto& hash, HashOf(chain, progress.marked_block));
   return hash.empty() || hash == progress.marked_hash;
 }
 
-Result<void> LedgerBinding::Mark(follower::JudgedState& chain, std::uint64_t end, GatherProgress& progress) const {
+Result<void> LedgerBinding::Mark(committer::StateView& chain, std::uint64_t end, GatherProgress& progress) const {
   progress.first_block = chain.first_block();
   if (end == 0 || (end <= progress.marked_block + 1 && !progress.marked_hash.empty())) return {};
   GRAPEVINE_ASSIGN(auto&& hash, HashOf(chain, end - 1));
@@ -50,7 +50,7 @@ Result<void> LedgerBinding::Mark(follower::JudgedState& chain, std::uint64_t end
 
 // Releases up to 0.5 did not name their last block. Unless the ledger contradicts such a store, it goes on serving
 // while it is compared with all blocks.
-Result<bool> LedgerBinding::Adopt(CommittedStore& store, follower::JudgedState& chain) const {
+Result<bool> LedgerBinding::Adopt(CommittedStore& store, committer::StateView& chain) const {
   GatherProgress progress = *store.progress();
   if (progress.next < chain.first_block()) return false;
   if (const auto checked = store.CheckSnapshot(chain); !checked) {
@@ -81,7 +81,7 @@ Result<void> LedgerBinding::BeginSettingAside(CommittedStore& store) const {
 }
 
 // Returns whether that was the last part.
-Result<bool> LedgerBinding::SetAside(CommittedStore& store, follower::JudgedState& chain) {
+Result<bool> LedgerBinding::SetAside(CommittedStore& store, committer::StateView& chain) {
   const std::uint64_t first = chain.first_block();
   GatherProgress progress{.next = first, .older = 0, .older_end = first, .damage = store.progress()->damage};
   store.ForgetUses();
@@ -97,7 +97,7 @@ Result<bool> LedgerBinding::SetAside(CommittedStore& store, follower::JudgedStat
   return done ? Result<bool>(cursor_.empty()) : std::unexpected(done.error());
 }
 
-Result<bool> LedgerBinding::Confirm(CommittedStore& store, follower::JudgedState& chain) {
+Result<bool> LedgerBinding::Confirm(CommittedStore& store, committer::StateView& chain) {
   GRAPEVINE_TRY(store.Load());
   const std::optional<GatherProgress>& progress = store.progress();
   if (progress && progress->first_block.value_or(chain.first_block()) != chain.first_block()) is_confirmed_ = false;
@@ -128,7 +128,7 @@ void LedgerBinding::Reload() {
 }
 
 // A snapshot that is later than the ledger's last block has no hash of that block, but has its transactions.
-Result<bool> LedgerBinding::IsPartOf(follower::JudgedState& chain, EarlierLedger& ledger) const {
+Result<bool> LedgerBinding::IsPartOf(committer::StateView& chain, EarlierLedger& ledger) const {
   GRAPEVINE_ASSIGN(const auto& hash,
                    ledger.last_hash.empty() ? Result<std::string>() : HashOf(chain, ledger.height - 1));
   if (!hash.empty()) return hash == ledger.last_hash;
@@ -143,7 +143,7 @@ Result<bool> LedgerBinding::IsPartOf(follower::JudgedState& chain, EarlierLedger
   return true;
 }
 
-Result<bool> LedgerBinding::CompareLedgers(follower::JudgedState& chain) {
+Result<bool> LedgerBinding::CompareLedgers(committer::StateView& chain) {
   bool has_found = false;
   for (auto& [id, known] : ledgers_) {
     if (known.relation != Relation::kUnknown || !chain.is_open() || chain.height() < known.ledger.height) continue;
@@ -185,4 +185,4 @@ Result<bool> LedgerBinding::ForgetPassedLedgers(CommittedStore& store) {
   return ledgers_.empty() && has_earlier_sets_ && !std::exchange(has_reported_, true);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -14,7 +14,7 @@
 #include "privatestore/store/committed_store.h"
 #include "privatestore/store/earlier_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // The Gatherer owns it, and one job at a time uses it. Calls block on the disk, and return the errors of the store and
 // of the chain. Call Reload after an error.
@@ -27,11 +27,11 @@ class LedgerBinding {
 
   // Returns true once the store's progress is that of this ledger. If the ledger cannot confirm it, each call sets a
   // part of the store aside, and the progress then begins at the ledger's first block.
-  base::Result<bool> Confirm(CommittedStore& store, follower::JudgedState& chain);
+  base::Result<bool> Confirm(CommittedStore& store, committer::StateView& chain);
   bool is_confirmed() const { return is_confirmed_; }
   // Makes the progress name the block before `end`, unless it names a later one. Call it before anything is derived
   // from that block.
-  base::Result<void> Mark(follower::JudgedState& chain, std::uint64_t end, GatherProgress& progress) const;
+  base::Result<void> Mark(committer::StateView& chain, std::uint64_t end, GatherProgress& progress) const;
   void Reload();
 
   const EarlierSets& earlier() const { return earlier_; }
@@ -40,7 +40,7 @@ class LedgerBinding {
   // Returns the height of the highest earlier ledger that the store has not caught up with, or 0.
   std::uint64_t earlier_height() const;
   // Compares the earlier ledgers that the chain has reached with it. Returns whether one more is part of this chain.
-  base::Result<bool> CompareLedgers(follower::JudgedState& chain);
+  base::Result<bool> CompareLedgers(committer::StateView& chain);
   // Returns the earlier ledger with this id if it is known to be part of this chain, or else null.
   const EarlierLedger* FindOwnLedger(const std::string& id) const;
   // Call this when the earlier sets below the store's progress were compared. Returns true once, if sets are left that
@@ -54,13 +54,13 @@ class LedgerBinding {
     Relation relation = Relation::kUnknown;
   };
 
-  base::Result<std::string> HashOf(follower::JudgedState& chain, std::uint64_t number) const;
-  base::Result<bool> Reaches(const follower::JudgedState& chain, std::uint64_t height) const;
-  base::Result<bool> HasMarkedBlock(follower::JudgedState& chain, const GatherProgress& progress) const;
-  base::Result<bool> Adopt(CommittedStore& store, follower::JudgedState& chain) const;
+  base::Result<std::string> HashOf(committer::StateView& chain, std::uint64_t number) const;
+  base::Result<bool> Reaches(const committer::StateView& chain, std::uint64_t height) const;
+  base::Result<bool> HasMarkedBlock(committer::StateView& chain, const GatherProgress& progress) const;
+  base::Result<bool> Adopt(CommittedStore& store, committer::StateView& chain) const;
   base::Result<void> BeginSettingAside(CommittedStore& store) const;
-  base::Result<bool> SetAside(CommittedStore& store, follower::JudgedState& chain);
-  base::Result<bool> IsPartOf(follower::JudgedState& chain, EarlierLedger& ledger) const;
+  base::Result<bool> SetAside(CommittedStore& store, committer::StateView& chain);
+  base::Result<bool> IsPartOf(committer::StateView& chain, EarlierLedger& ledger) const;
 
   EarlierSets earlier_;
   std::optional<ledger::BlockReader> blocks_;
@@ -72,4 +72,4 @@ class LedgerBinding {
   std::map<std::string, Known> ledgers_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -5,9 +5,9 @@
 #include "crypto/hash.h"
 #include "privatestore/store/value_entries.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
-const follower::JudgedState& RenewedValues::state() {
+const committer::StateView& RenewedValues::state() {
   if (frozen_ == nullptr) frozen_ = chain_.Freeze().value_or(nullptr);
   return frozen_ != nullptr ? *frozen_ : chain_;
 }
@@ -18,7 +18,7 @@ base::Result<SetFacts> RenewedValues::Find(const SetPlace& place, base::ByteView
     GRAPEVINE_ASSIGN(const auto& found,
                      state().KeyOf(place.chaincode, place.collection, crypto::Sha256(write.key).view()));
     if (!found || found->value_hash != crypto::Sha256(write.value).view()) continue;
-    const follower::HashedKey& key = *found;
+    const committer::HashedKey& key = *found;
     if (WrittenAt({key.block, key.transaction, place.chaincode, place.collection}).contains(key.key_hash)) continue;
     GRAPEVINE_ASSIGN(const auto& rights, rights_.Find({place.chaincode, place.collection}, key.block));
     const std::uint64_t end = rights.ExpiresWith(key.block);
@@ -47,4 +47,4 @@ const std::set<std::string>& RenewedValues::WrittenAt(const SetPlace& place) {
   return keys;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -11,29 +11,29 @@
 #include "privatestore/sets/collection_rights.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Serves one job of the store, and borrows its arguments. Calls block on the disk, and fail with its errors.
 class RenewedValues {
  public:
-  RenewedValues(const CommittedReader& sets, follower::JudgedState& chain, RightsFinder& rights)
+  RenewedValues(const CommittedReader& sets, committer::StateView& chain, RightsFinder& rights)
       : sets_(sets), chain_(chain), rights_(rights) {}
 
   // Returns the keys of an expired set whose values the world state still needs, and the first block with which one of
   // them expires.
   base::Result<SetFacts> Find(const SetPlace& place, base::ByteView rwset);
   // Returns the world state by which Find decides. It may be newer than the chain.
-  const follower::JudgedState& state();
+  const committer::StateView& state();
 
  private:
   // Returns the hashes of the keys to which a transaction is known to have written a value.
   const std::set<std::string>& WrittenAt(const SetPlace& place);
 
   const CommittedReader& sets_;
-  follower::JudgedState& chain_;
+  committer::StateView& chain_;
   RightsFinder& rights_;
-  std::shared_ptr<const follower::JudgedState> frozen_;
+  std::shared_ptr<const committer::StateView> frozen_;
   std::map<SetPlace, std::set<std::string>> written_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

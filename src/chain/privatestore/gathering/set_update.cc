@@ -8,7 +8,7 @@
 #include "privatestore/reading/committed_values.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -152,4 +152,4 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   return is_noted ? Outcome::kNewlyMissing : Outcome::kIncomplete;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -12,7 +12,7 @@
 #include "privatestore/sets/set_proof.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Call Load, offer all copies that there are, and call Finish. The store then has each key that the chain proves and
 // has not purged, and the set counts as missing until it is whole.
@@ -23,7 +23,7 @@ class SetUpdate {
  public:
   // `committed` has no hash if it comes from a snapshot. `record` is stored if the set is missing. The purges from
   // `origin` on apply, which is before `place` only for a duplicate.
-  SetUpdate(CommittedStore& store, follower::JudgedState& chain, const SetPlace& place, const SetPlace& origin,
+  SetUpdate(CommittedStore& store, committer::StateView& chain, const SetPlace& place, const SetPlace& origin,
             const CommittedSet& committed, MissingRecord& record)
       : store_(store), chain_(chain), place_(place), origin_(origin), committed_(committed), record_(record) {}
 
@@ -59,7 +59,7 @@ class SetUpdate {
   void IndexKeys();
 
   CommittedStore& store_;
-  follower::JudgedState& chain_;
+  committer::StateView& chain_;
   const SetPlace& place_;
   const SetPlace& origin_;
   const CommittedSet& committed_;
@@ -73,4 +73,4 @@ class SetUpdate {
   base::Result<void> error_;  // A look-up that fails inside a test of keys leaves its error here.
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

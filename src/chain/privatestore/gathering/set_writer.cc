@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 namespace {
 
@@ -298,4 +298,4 @@ void SetWriter::Worked(StoreOutcome outcome) {
   if (!alive.expired() && on_change_) on_change_();
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

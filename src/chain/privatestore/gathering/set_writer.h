@@ -21,7 +21,7 @@
 #include "privatestore/gathering/store_job.h"
 #include "privatestore/store/compaction.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Borrowed; must outlive the writer and the workers' jobs.
 struct SetWriterParts {
@@ -29,7 +29,7 @@ struct SetWriterParts {
   ledger::BlockReader blocks;  // the ledger's blocks, `height` of them
   std::uint64_t height = 0;
   std::string organization;        // own MSP id
-  follower::GetJudgedState chain;  // empty: nothing is judged here, and sets are kept as they were pushed
+  committer::GetStateView chain;  // empty: nothing is validated here, and sets are kept as they were pushed
   // The store of the channel's previous writer, whose last job the new one waits for. Null: there was none.
   std::weak_ptr<const void>* previous_store = nullptr;
   std::shared_ptr<ReaderHeights> readers = std::make_shared<ReaderHeights>();
@@ -69,7 +69,7 @@ class SetWriter {
   void EndWaits(const std::vector<SetPlace>& places);
   // See CommittedStore::AcceptLoss. `done` runs once, in a later event, with success when that is durable.
   void AcceptLoss(const CollectionName& collection, std::uint64_t end, Done done);
-  // The ledger has grown, or more of its blocks are judged.
+  // The ledger has grown, or more of its blocks are validated.
   void SetHeight(std::uint64_t height);
   // Builds these indexes of rich queries, and removes all others.
   void KeepIndexes(std::vector<IndexedCollection> indexes);
@@ -176,4 +176,4 @@ class SetWriter {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -8,7 +8,7 @@
 #include "committer/snapshot_files.h"
 #include "privatestore/store/index_walk.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -25,9 +25,9 @@ bool IsSnapshotUnusable(const base::Error& error) {
 }
 
 // Returns fewer ids if the file cannot be read.
-std::vector<std::string> SampleSnapshotIds(const follower::SnapshotSource& snapshot) {
+std::vector<std::string> SampleSnapshotIds(const committer::SnapshotSource& snapshot) {
   std::vector<std::string> ids;
-  auto file = follower::SnapshotFileReader::Open(snapshot, std::string(follower::kTransactionIdsPair) + ".data");
+  auto file = committer::SnapshotFileReader::Open(snapshot, std::string(committer::kTransactionIdsPair) + ".data");
   while (file && ids.size() < kSnapshotSamples && file->HasMore().value_or(false)) {
     const auto id = file->ReadBytes();
     if (!id) break;
@@ -38,18 +38,18 @@ std::vector<std::string> SampleSnapshotIds(const follower::SnapshotSource& snaps
 
 }  // namespace
 
-Result<void> SnapshotSets::Begin(CommittedStore& store, follower::JudgedState& chain) {
+Result<void> SnapshotSets::Begin(CommittedStore& store, committer::StateView& chain) {
   GRAPEVINE_ASSIGN(const auto& names, ListCollections(chain, organization_));
   for (const CollectionName& name : names) collections_[state::HashedNamespace(name.first, name.second)] = name;
   last_key_.clear();
   source_ = Source::kWorldState;
   if (chain.beginning() == nullptr) return {};
   GRAPEVINE_ASSIGN(const auto& frozen, chain.Freeze());
-  const follower::OpenState* const open = frozen->frozen_state();
+  const committer::OpenState* const open = frozen->frozen_state();
   if (open == nullptr || open->origin == nullptr || !open->origin->beginning_files) return {};
-  const follower::SnapshotSource& snapshot = *open->origin->beginning_files;
+  const committer::SnapshotSource& snapshot = *open->origin->beginning_files;
   store.SampleSnapshot(chain.first_block() - 1, SampleSnapshotIds(snapshot));
-  auto files = follower::SnapshotStateReader::Open(snapshot, follower::kHashedStatePair);
+  auto files = committer::SnapshotStateReader::Open(snapshot, committer::kHashedStatePair);
   if (!files) return IsSnapshotUnusable(files.error()) ? Result<void>() : std::unexpected(files.error());
   files_ = std::move(*files);
   source_ = Source::kFiles;
@@ -72,11 +72,11 @@ Result<bool> SnapshotSets::ReadFiles(std::size_t max_keys, const CopyKey& copy) 
   return true;
 }
 
-Result<bool> SnapshotSets::ReadWorldState(follower::JudgedState& chain, std::size_t max_keys, const CopyKey& copy) {
+Result<bool> SnapshotSets::ReadWorldState(committer::StateView& chain, std::size_t max_keys, const CopyKey& copy) {
   for (; !collections_.empty(); collections_.erase(collections_.begin())) {
     const CollectionName& name = collections_.begin()->second;
     GRAPEVINE_ASSIGN(const auto& keys, chain.KeysOf(name.first, name.second, std::exchange(last_key_, {}), max_keys));
-    for (const follower::HashedKey& key : keys) {
+    for (const committer::HashedKey& key : keys) {
       GRAPEVINE_TRY(copy(name, key));
     }
     max_keys -= std::min(max_keys, keys.size());
@@ -87,12 +87,12 @@ Result<bool> SnapshotSets::ReadWorldState(follower::JudgedState& chain, std::siz
   return false;
 }
 
-Result<bool> SnapshotSets::CopyPart(CommittedStore& store, follower::JudgedState& chain, RightsFinder& rights,
+Result<bool> SnapshotSets::CopyPart(CommittedStore& store, committer::StateView& chain, RightsFinder& rights,
                                     std::size_t max_keys) {
   if (source_ == Source::kNone) {
     GRAPEVINE_TRY(Begin(store, chain));
   }
-  const CopyKey copy = [&](const CollectionName& name, const follower::HashedKey& key) -> Result<void> {
+  const CopyKey copy = [&](const CollectionName& name, const committer::HashedKey& key) -> Result<void> {
     // A transaction may give any bytes as hashes. No value can match those of another length.
     const bool has_hashes = key.key_hash.size() == kSetHashBytes && key.value_hash.size() == kSetHashBytes;
     if (key.block >= chain.first_block() || !has_hashes) return {};
@@ -121,4 +121,4 @@ Result<std::map<SetPlace, SnapshotKeys>> SnapshotSets::Take(std::uint64_t block,
   return sets;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -13,7 +13,7 @@
 #include "privatestore/sets/collection_rights.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // The keys that one set had in the snapshot. Both strings have 32 bytes for each key.
 struct SnapshotKeys {
@@ -34,7 +34,7 @@ class SnapshotSets {
 
   // Copies those of the next `max_keys` keys whose collections admit the organisation, and returns whether more are
   // left. The world state stands in for a snapshot whose files are absent or damaged.
-  base::Result<bool> CopyPart(CommittedStore& store, follower::JudgedState& chain, RightsFinder& rights,
+  base::Result<bool> CopyPart(CommittedStore& store, committer::StateView& chain, RightsFinder& rights,
                               std::size_t max_keys);
   // Makes CopyPart begin again. Call it after an error.
   void Restart() { source_ = Source::kNone; }
@@ -46,19 +46,19 @@ class SnapshotSets {
 
  private:
   enum class Source : std::uint8_t { kNone, kFiles, kWorldState };
-  using CopyKey = std::function<base::Result<void>(const CollectionName&, const follower::HashedKey&)>;
+  using CopyKey = std::function<base::Result<void>(const CollectionName&, const committer::HashedKey&)>;
 
-  base::Result<void> Begin(CommittedStore& store, follower::JudgedState& chain);
+  base::Result<void> Begin(CommittedStore& store, committer::StateView& chain);
   base::Result<bool> ReadFiles(std::size_t max_keys, const CopyKey& copy);
-  base::Result<bool> ReadWorldState(follower::JudgedState& chain, std::size_t max_keys, const CopyKey& copy);
+  base::Result<bool> ReadWorldState(committer::StateView& chain, std::size_t max_keys, const CopyKey& copy);
 
   base::KeyValueIndex& index_;
   std::string prefix_;
   std::string organization_;
   Source source_ = Source::kNone;
   std::map<std::string, CollectionName> collections_;  // These are still to be read, by their hashed namespaces.
-  std::optional<follower::SnapshotStateReader> files_;
+  std::optional<committer::SnapshotStateReader> files_;
   std::string last_key_;  // The world state's first remaining collection was read up to this hash.
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -5,7 +5,7 @@
 #include "privatestore/gathering/block_step.h"
 #include "privatestore/store/index_walk.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -19,7 +19,7 @@ constexpr std::uint64_t kMaxRecountedBytes = std::uint64_t{256} << 20;
 
 }  // namespace
 
-Result<void> StoreComparison::ComparePurges(CommittedStore& store, follower::JudgedState& chain,
+Result<void> StoreComparison::ComparePurges(CommittedStore& store, committer::StateView& chain,
                                             std::size_t max_blocks) {
   GatherProgress progress = *store.progress();
   for (; !unconfirmed_.empty() && max_blocks > 0; --max_blocks, unconfirmed_.erase(unconfirmed_.begin())) {
@@ -49,7 +49,7 @@ Result<void> StoreComparison::ComparePurges(CommittedStore& store, follower::Jud
   return {};
 }
 
-Result<void> StoreComparison::Finish(CommittedStore& store, const follower::JudgedState& chain) const {
+Result<void> StoreComparison::Finish(CommittedStore& store, const committer::StateView& chain) const {
   GatherProgress progress = *store.progress();
   progress.is_comparing = false;
   Result<void> done = RemoveForeignSamples(store, chain);
@@ -58,7 +58,7 @@ Result<void> StoreComparison::Finish(CommittedStore& store, const follower::Judg
 }
 
 // One of these would make a later snapshot of this chain look like another chain's.
-Result<void> StoreComparison::RemoveForeignSamples(CommittedStore& store, const follower::JudgedState& chain) const {
+Result<void> StoreComparison::RemoveForeignSamples(CommittedStore& store, const committer::StateView& chain) const {
   return WalkKeys(index_, prefix_ + kSampleKind, [&](ByteView slot) -> Result<void> {
     std::string key = prefix_ + kSampleKind + std::string(slot);
     GRAPEVINE_ASSIGN(const auto& sample, index_.Get(key));
@@ -83,4 +83,4 @@ Result<void> StoreComparison::CorrectCounters(CommittedStore& store) const {
   return counted && (all.bytes <= kMaxRecountedBytes || all.missing != missing) ? store.Recount() : counted;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 StoreHealth::StoreHealth(const base::Environment& environment, const std::string& channel)
     : channel_(channel),
@@ -69,4 +69,4 @@ std::string StoreHealth::trouble() const {
       loss_->end);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

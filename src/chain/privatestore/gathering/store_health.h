@@ -8,7 +8,7 @@
 #include "base/environment.h"
 #include "privatestore/gathering/store_job.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // One executor. Read by others, changed by SetWriter only.
 class StoreHealth {
@@ -43,4 +43,4 @@ class StoreHealth {
   std::uint64_t missing_ = 0;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -10,7 +10,7 @@
 #include "privatestore/store/removed_sets.h"
 #include "validation/parsed_block.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::Result;
 
@@ -213,4 +213,4 @@ StoreOutcome PrivateStore::Do(const StoreWork& work) {
   return outcome;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

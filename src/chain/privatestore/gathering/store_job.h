@@ -18,12 +18,12 @@
 #include "privatestore/gathering/gatherer.h"
 #include "privatestore/store/transient_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 struct StoreWork {
   std::vector<PushedSet> pushed;
   std::vector<ReceivedSet> received;
-  std::unique_ptr<follower::JudgedState> chain;  // null: nothing is judged here
+  std::unique_ptr<committer::StateView> chain;  // null: nothing is validated here
   base::WallTime now{};
   std::uint64_t purge_below = 0;  // pushed sets of lower heights are too old
   // Pushed sets are kept for this many blocks before the first one that was not looked at. Nothing: no block is looked
@@ -115,4 +115,4 @@ class PrivateStore {
   bool has_reported_hidden_ = false;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -13,7 +13,7 @@
 #include "privatestore/store/query_guard.h"
 #include "privatestore/store/removed_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -186,7 +186,7 @@ Result<bool> CommittedValues::FindByState(const CollectionName& collection, std:
   return true;
 }
 
-Result<std::shared_ptr<const follower::JudgedState>> HeldState::Freeze() const {
+Result<std::shared_ptr<const committer::StateView>> HeldState::Freeze() const {
   GRAPEVINE_ASSIGN(auto&& moment, AtOneMoment());
   return std::make_shared<const HeldState>(std::move(moment), sets_);
 }
@@ -212,7 +212,7 @@ Result<void> HeldState::CheckPrivateQuery(ByteView chaincode, ByteView collectio
   if (!*terms || (*terms)->IsMember(own)) return {};
   GRAPEVINE_ASSIGN(const auto& keys, KeysOf(chaincode, collection, {}, 1));
   if (keys.empty()) return {};
-  GRAPEVINE_ASSIGN(const auto& definitions, follower::CollectionHistory(*this).DefinedIn(chaincode));
+  GRAPEVINE_ASSIGN(const auto& definitions, committer::CollectionHistory(*this).DefinedIn(chaincode));
   for (auto block = definitions.begin(); !*terms || !((*terms)->IsMember(own) || (*terms)->IsMember(caller)); ++block) {
     if (block == definitions.end()) return {};
     if (terms = FindCollection(*this, name, *block + 1); !terms) return std::unexpected(terms.error());
@@ -239,7 +239,7 @@ Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, Byt
   }
 }
 
-Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView chaincode, ByteView collection,
+Result<std::shared_ptr<committer::PrivateCursor>> HeldState::OpenPrivate(ByteView chaincode, ByteView collection,
                                                                         const query::IndexRange& range) const {
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
@@ -251,4 +251,4 @@ Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView
   return cursor;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -14,11 +14,11 @@
 #include "privatestore/store/committed_store.h"
 #include "state/state_reader.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 struct WrittenValue;
 
-using KeyValue = follower::PrivateValue;
+using KeyValue = committer::PrivateValue;
 
 // Bounds the memory of CommittedValues::Scan.
 struct ScanLimits {
@@ -64,15 +64,15 @@ class CommittedValues {
   std::uint64_t height_ = 0;
 };
 
-// The judged state together with the private values that this peer holds. It serves one job or one simulation, and
+// The validated state together with the private values that this peer holds. It serves one job or one simulation, and
 // remembers the collections that it has looked up.
-class HeldState : public follower::JudgedBlocks {
+class HeldState : public committer::ValidatedBlocks {
  public:
   // No values are held unless `sets` is given.
-  explicit HeldState(follower::JudgedBlocks blocks, std::optional<CommittedReader> sets = std::nullopt)
-      : JudgedBlocks(std::move(blocks)), sets_(std::move(sets)) {}
+  explicit HeldState(committer::ValidatedBlocks blocks, std::optional<CommittedReader> sets = std::nullopt)
+      : ValidatedBlocks(std::move(blocks)), sets_(std::move(sets)) {}
 
-  base::Result<std::shared_ptr<const JudgedState>> Freeze() const override;
+  base::Result<std::shared_ptr<const StateView>> Freeze() const override;
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override;
   base::Result<std::optional<KeyValue>> ReadPrivate(base::ByteView chaincode, base::ByteView collection,
                                                     base::ByteView key) const override;
@@ -80,13 +80,13 @@ class HeldState : public follower::JudgedBlocks {
                                        const std::string& caller) const override;
   base::Result<void> ScanPrivate(base::ByteView chaincode, base::ByteView collection, base::ByteView start,
                                  base::ByteView end, const VisitPrivate& visit) const override;
-  base::Result<std::shared_ptr<follower::PrivateCursor>> OpenPrivate(base::ByteView chaincode,
+  base::Result<std::shared_ptr<committer::PrivateCursor>> OpenPrivate(base::ByteView chaincode,
                                                                      base::ByteView collection,
                                                                      const query::IndexRange& range) const override;
 
  private:
   std::optional<CommittedReader> sets_;
-  mutable std::optional<follower::CollectionHistory> collections_;
+  mutable std::optional<committer::CollectionHistory> collections_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -14,11 +14,11 @@
 #include "privatestore/store/query_guard.h"
 #include "privatestore/store/removed_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
-using follower::HashedKey;
+using committer::HashedKey;
 
 namespace {
 
@@ -41,7 +41,7 @@ void AddUnseen(CollectionGaps& gaps, const GatherProgress& progress, std::uint64
 }
 
 // Returns the collection's blockToLive if a policy may have renewed the lifetime of one of its keys, and else 0.
-Result<std::uint64_t> FindRenewedLifetime(const follower::JudgedState& state, const CollectionName& collection) {
+Result<std::uint64_t> FindRenewedLifetime(const committer::StateView& state, const CollectionName& collection) {
   GRAPEVINE_ASSIGN(const auto& has_policies,
                    state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second)));
   GRAPEVINE_ASSIGN(const auto& terms, has_policies ? FindCollection(state, collection, state.height()) : std::nullopt);
@@ -49,7 +49,7 @@ Result<std::uint64_t> FindRenewedLifetime(const follower::JudgedState& state, co
 }
 
 // A renewed key can outlive the record of its missing set by any number of blocks.
-Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const follower::JudgedState& state,
+Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const committer::StateView& state,
                                         const CollectionName& collection) {
   auto ever = sets.ReadUnrecordedEnd(collection, 0);
   if (!ever || *ever == 0) return ever;
@@ -59,7 +59,7 @@ Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const follo
 
 // Releases up to 0.6 did not note that the record of a missing set has expired. Returns the end of the blocks whose
 // sets may have gone in that way although their keys live. A note of a later set covers these blocks too.
-Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const follower::JudgedState& state,
+Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const committer::StateView& state,
                                      const CollectionName& collection) {
   auto lifetime = FindRenewedLifetime(state, collection);
   if (!lifetime || *lifetime == 0) return lifetime;
@@ -99,7 +99,7 @@ Result<void> VisitMissingSets(const CommittedReader& sets, const CollectionName&
 }  // namespace
 
 // The store has no snapshots. In the order of these reads, a set that moves on to its next record is not overlooked.
-Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::JudgedState& state,
+Result<CollectionGaps> FindGaps(const CommittedReader& sets, const committer::StateView& state,
                                 const CollectionName& collection) {
   const std::uint64_t height = state.height();
   const auto progress = sets.ReadProgress();
@@ -113,7 +113,7 @@ Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::Jud
 }
 
 // A former member has no records of later sets. A renewed value is kept or removed by a later state than the reader's.
-Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedState& state,
+Result<bool> HasEveryChange(const CommittedReader& sets, const committer::StateView& state,
                             const CollectionName& collection) {
   GRAPEVINE_ASSIGN(const auto& gaps, FindGaps(sets, state, collection));
   if (!gaps.is_empty()) return false;
@@ -130,9 +130,9 @@ Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedS
 class LackingKeys {
  public:
   // It returns whether the search goes on, and may get a key more than once.
-  using Visit = std::function<bool(const follower::HashedKey&)>;
+  using Visit = std::function<bool(const committer::HashedKey&)>;
 
-  LackingKeys(const CommittedReader& sets, const follower::JudgedState& state, const CollectionName& collection,
+  LackingKeys(const CommittedReader& sets, const committer::StateView& state, const CollectionName& collection,
               std::uint64_t first_block, Visit visit)
       : sets_(sets),
         state_(state),
@@ -195,15 +195,15 @@ class LackingKeys {
       GRAPEVINE_ASSIGN(auto&& keys, state_.KeysOf(collection_.first, collection_.second, after, kUnseenKeysAtOnce));
       if (keys.empty()) break;
       after = keys.back().key_hash;
-      std::ranges::sort(keys, {}, [](const follower::HashedKey& key) { return std::pair(key.block, key.transaction); });
-      for (const follower::HashedKey& key : keys) {
+      std::ranges::sort(keys, {}, [](const committer::HashedKey& key) { return std::pair(key.block, key.transaction); });
+      for (const committer::HashedKey& key : keys) {
         if (auto checked = key.block >= first ? CheckValue(key) : Result<void>(); !checked || is_over_) return checked;
       }
     }
     return {};
   }
 
-  Result<void> CheckValue(const follower::HashedKey& key) {
+  Result<void> CheckValue(const committer::HashedKey& key) {
     GRAPEVINE_ASSIGN(const auto& has_value, HasValue(key));
     if (has_value) return {};
     GRAPEVINE_TRY(CheckMembership());
@@ -212,7 +212,7 @@ class LackingKeys {
   }
 
   // The store is asked before the removed values, so that a value is found although it is just being removed.
-  Result<bool> HasValue(const follower::HashedKey& key) {
+  Result<bool> HasValue(const committer::HashedKey& key) {
     GRAPEVINE_ASSIGN(const auto& held, values_.Find(key, {key.block, key.transaction}));
     if (held) return true;
     GRAPEVINE_TRY(removed_.Update());
@@ -224,7 +224,7 @@ class LackingKeys {
   }
 
   const CommittedReader& sets_;
-  const follower::JudgedState& state_;
+  const committer::StateView& state_;
   const CollectionName& collection_;
   const std::uint64_t first_block_;
   const Visit visit_;
@@ -241,8 +241,8 @@ namespace {
 // Returns a key whose lack makes queries fail.
 // A key that is older than a complete state had its value there, and keeps it while it lives. So only the blocks since
 // the last verdict are checked.
-Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader& sets,
-                                                           const follower::JudgedState& state,
+Result<std::optional<committer::HashedKey>> FindRefusingKey(const CommittedReader& sets,
+                                                           const committer::StateView& state,
                                                            const CollectionName& collection) {
   QueryGuard* const guard = sets.guard();
   const std::uint64_t height = state.height();
@@ -272,8 +272,8 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
   first = std::max(first, accepted_end);
   // The suspect's set may be older than its version, and may have been accepted or given up since.
   if (suspect_from != first) suspect.clear();
-  std::optional<follower::HashedKey> lacking;
-  LackingKeys keys(sets, state, collection, first, [&](const follower::HashedKey& key) {
+  std::optional<committer::HashedKey> lacking;
+  LackingKeys keys(sets, state, collection, first, [&](const committer::HashedKey& key) {
     lacking = key;
     return false;
   });
@@ -291,12 +291,12 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
 
 }  // namespace
 
-Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
+Result<CollectionLoss> CountLoss(const CommittedReader& sets, const committer::StateView& state,
                                  const CollectionName& collection, bool checks_unseen, const MissingPlaces* listed) {
   GRAPEVINE_ASSIGN(const auto& accepted_end, sets.ReadAcceptedEnd(collection));
   CollectionLoss loss{.accepted_end = accepted_end};
   std::set<std::string> hashes;
-  LackingKeys keys(sets, state, collection, 0, [&](const follower::HashedKey& key) {
+  LackingKeys keys(sets, state, collection, 0, [&](const committer::HashedKey& key) {
     loss.first_block = hashes.empty() ? key.block : std::min(loss.first_block, key.block);
     loss.last_block = std::max(loss.last_block, key.block);
     hashes.insert(key.key_hash);
@@ -333,7 +333,7 @@ Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const Collect
   return sets.guard() != nullptr && sets.guard()->accepts_every_loss ? UINT64_MAX : sets.ReadAcceptedEnd(collection);
 }
 
-Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
+Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const committer::StateView& state,
                                  const CollectionName& collection) {
   GRAPEVINE_ASSIGN(const auto& lacking, FindRefusingKey(sets, state, collection));
   if (!lacking) return {};
@@ -347,7 +347,7 @@ Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::Ju
       set && !set->tx_id.empty() ? set->tx_id : std::to_string(lacking->transaction));
 }
 
-Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const follower::JudgedState& state,
+Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const committer::StateView& state,
                                                 const std::vector<CollectionName>& collections) {
   std::set<CollectionName> incomplete;
   for (const CollectionName& collection : collections) {
@@ -357,4 +357,4 @@ Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, con
   return incomplete;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -12,7 +12,7 @@
 #include "committer/state_view.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // What the store's records say about one collection, whether a loss is accepted or not.
 struct CollectionGaps {
@@ -29,12 +29,12 @@ struct CollectionGaps {
 };
 
 // Usually takes three reads, and does not look at the keys.
-base::Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::JudgedState& state,
+base::Result<CollectionGaps> FindGaps(const CommittedReader& sets, const committer::StateView& state,
                                       const CollectionName& collection);
 
 // Returns whether the store has every set that has changed the collection up to this state, and removes values when
 // the state does. An accepted loss counts as a gap. `sets` must have a guard.
-base::Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedState& state,
+base::Result<bool> HasEveryChange(const CommittedReader& sets, const committer::StateView& state,
                                   const CollectionName& collection);
 
 // The live keys of a collection that lack their values.
@@ -58,7 +58,7 @@ struct MissingPlaces {
 
 // Reads all records of missing sets if the collection has one, unless they are `listed`. With `checks_unseen` it may
 // also read the whole collection. `state` must be frozen, and `sets` must have a guard.
-base::Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
+base::Result<CollectionLoss> CountLoss(const CommittedReader& sets, const committer::StateView& state,
                                        const CollectionName& collection, bool checks_unseen,
                                        const MissingPlaces* listed = nullptr);
 
@@ -77,10 +77,10 @@ base::Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const C
 
 // Fails with kUnavailable if the organisation is a member, a live key lacks its value, and that loss is not accepted.
 // It remembers its verdicts, so that it usually takes one read at most. `state` must be frozen.
-base::Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
+base::Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const committer::StateView& state,
                                        const CollectionName& collection);
 // Returns those of the collections for which CheckQueryMayAnswer finds such a key.
-base::Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const follower::JudgedState& state,
+base::Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const committer::StateView& state,
                                                       const std::vector<CollectionName>& collections);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -9,7 +9,7 @@
 #include "privatestore/reading/completeness.h"
 #include "query/sort_key.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -27,7 +27,7 @@ constexpr std::size_t kBytesOfCopiesAhead = std::size_t{32} << 10;
 
 }  // namespace
 
-ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedState& state, CollectionName collection,
+ValueCursor::ValueCursor(const CommittedReader& sets, const committer::StateView& state, CollectionName collection,
                          const query::IndexRange& range)
     : sets_(sets),
       state_(state),
@@ -263,4 +263,4 @@ Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& 
   return std::nullopt;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

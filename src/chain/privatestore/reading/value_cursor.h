@@ -18,14 +18,14 @@
 #include "privatestore/store/value_entries.h"
 #include "query/find.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // An entry only names a candidate: unless the index is exact, the world state decides whether its key exists, and with
 // which value. So the rows are those of CommittedValues::Scan. One thread at a time; calls block on the disk.
-class ValueCursor final : public follower::PrivateCursor {
+class ValueCursor final : public committer::PrivateCursor {
  public:
   // `sets` and `state` must outlive it. A range without columns is one of keys, and may have an empty end.
-  ValueCursor(const CommittedReader& sets, const follower::JudgedState& state, CollectionName collection,
+  ValueCursor(const CommittedReader& sets, const committer::StateView& state, CollectionName collection,
               const query::IndexRange& range);
   ValueCursor(const ValueCursor&) = delete;
   ValueCursor& operator=(const ValueCursor&) = delete;
@@ -66,7 +66,7 @@ class ValueCursor final : public follower::PrivateCursor {
   base::Result<std::optional<std::string>> ReadCopy(const SetPlace& place, const std::string& key);
 
   const CommittedReader& sets_;
-  const follower::JudgedState& state_;
+  const committer::StateView& state_;
   const IndexedCollection index_;
   const std::string hashed_namespace_;
   const std::string prefix_;
@@ -92,4 +92,4 @@ class ValueCursor final : public follower::PrivateCursor {
   std::deque<std::pair<std::string, std::string>> copies_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -5,7 +5,7 @@
 #include "crypto/hash.h"
 #include "privatestore/store/value_entries.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -23,7 +23,7 @@ std::string HashKeyAndValue(ByteView key, ByteView value) {
   return crypto::Sha256(key).ToString().append(crypto::Sha256(value).view());
 }
 
-Result<std::optional<state::Version>> ValueFinder::Find(const follower::HashedKey& key, const state::Version& last) {
+Result<std::optional<state::Version>> ValueFinder::Find(const committer::HashedKey& key, const state::Version& last) {
   const std::string hashes = key.key_hash + key.value_hash;
   Result<bool> is_held = IsInSet(last, hashes);
   if (!is_held) return std::unexpected(is_held.error());
@@ -56,4 +56,4 @@ Result<bool> ValueFinder::IsInSet(const state::Version& version, const std::stri
   return values.contains(hashes);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -10,7 +10,7 @@
 #include "committer/state_view.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Returns the hash of a key, followed by that of its value.
 std::string HashKeyAndValue(base::ByteView key, base::ByteView value);
@@ -23,7 +23,7 @@ class ValueFinder {
 
   // Returns the newest transaction up to `last` whose held set has the value. A transaction that sets only a policy, or
   // repeats a value, leaves that value in an older set.
-  base::Result<std::optional<state::Version>> Find(const follower::HashedKey& key, const state::Version& last);
+  base::Result<std::optional<state::Version>> Find(const committer::HashedKey& key, const state::Version& last);
 
  private:
   base::Result<bool> IsInSet(const state::Version& version, const std::string& hashes);
@@ -33,4 +33,4 @@ class ValueFinder {
   std::map<state::Version, std::set<std::string>> recent_;  // The elements are results of HashKeyAndValue.
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -13,7 +13,7 @@
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::Result;
 
@@ -24,7 +24,7 @@ using HeldSets = std::map<SetPlace, std::string>;
 // Remembers the verdict on each collection of a block.
 class Visibility {
  public:
-  Visibility(const CommittedReader& reader, follower::JudgedState& chain, const IsMemberBy& is_member)
+  Visibility(const CommittedReader& reader, committer::StateView& chain, const IsMemberBy& is_member)
       : reader_(reader), chain_(chain), is_member_(is_member) {}
 
   // Returns the visible ones of a block's sets, by their transactions.
@@ -104,7 +104,7 @@ class Visibility {
   }
 
   const CommittedReader& reader_;
-  follower::JudgedState& chain_;
+  committer::StateView& chain_;
   const IsMemberBy& is_member_;
   std::map<CollectionName, Known> known_;
 };
@@ -151,7 +151,7 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
   collection->set_rwset(std::move(rwset));
 }
 
-Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain,
+Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, committer::StateView& chain,
                                         std::uint64_t block, const IsMemberBy& is_member) {
   GRAPEVINE_TRY(reader.CheckNothingLost(block));
   Visibility visibility(reader, chain, is_member);
@@ -169,7 +169,7 @@ Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, follower:
   return transactions;
 }
 
-Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, follower::JudgedState& chain,
+Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, committer::StateView& chain,
                                                     std::uint64_t first, std::uint64_t end, std::size_t max_bytes,
                                                     const IsMemberBy& is_member) {
   std::vector<HeldSets> scanned = ScanRun(reader, first, end, max_bytes);
@@ -189,4 +189,4 @@ Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reade
   return run;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

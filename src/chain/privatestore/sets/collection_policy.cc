@@ -5,7 +5,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/policy_resolver.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ErrorCode;
 using base::Fail;
@@ -29,7 +29,7 @@ Result<CollectionTerms> ReadCollection(base::ByteView collection_configs, base::
               collection);
 }
 
-Result<std::optional<CollectionTerms>> FindCollection(const follower::JudgedState& chain, const CollectionName& name,
+Result<std::optional<CollectionTerms>> FindCollection(const committer::StateView& chain, const CollectionName& name,
                                                       std::uint64_t block) {
   if (name.second.starts_with(validation::kImplicitCollectionPrefix)) {
     const std::string owner = name.second.substr(validation::kImplicitCollectionPrefix.size());
@@ -43,4 +43,4 @@ Result<std::optional<CollectionTerms>> FindCollection(const follower::JudgedStat
   return table == nullptr ? std::nullopt : FindUsableTerms(*table, name.second);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

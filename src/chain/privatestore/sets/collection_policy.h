@@ -10,7 +10,7 @@
 #include "privatestore/sets/set_keys.h"
 #include "validation/collection_table.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using CollectionTerms = validation::CollectionDefinition;
 
@@ -20,7 +20,7 @@ base::Result<CollectionTerms> ReadCollection(base::ByteView collection_configs, 
 
 // Finds the terms that apply to the transactions of `block`, also those of an implicit collection. Returns nothing if
 // there is no such collection, or its members cannot be determined. It blocks on the disk.
-base::Result<std::optional<CollectionTerms>> FindCollection(const follower::JudgedState& chain,
+base::Result<std::optional<CollectionTerms>> FindCollection(const committer::StateView& chain,
                                                             const CollectionName& name, std::uint64_t block);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

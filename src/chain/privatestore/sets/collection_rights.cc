@@ -6,7 +6,7 @@
 
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 bool CollectionRights::IsMember(const std::string& organization) const {
   return std::ranges::find(organizations, organization) != organizations.end();
@@ -33,7 +33,7 @@ base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, st
   return rights;
 }
 
-base::Result<std::vector<CollectionName>> ListCollections(const follower::JudgedState& chain,
+base::Result<std::vector<CollectionName>> ListCollections(const committer::StateView& chain,
                                                           const std::string& organization) {
   GRAPEVINE_ASSIGN(auto&& chaincodes, chain.Chaincodes());
   chaincodes.emplace_back(validation::kLifecycleNamespace);
@@ -48,4 +48,4 @@ base::Result<std::vector<CollectionName>> ListCollections(const follower::Judged
   return collections;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -10,7 +10,7 @@
 #include "privatestore/sets/collection_policy.h"
 #include "privatestore/sets/set_keys.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Returns whether the sets of `block` have expired in a chain of this height. They are then given to no peer, and to no
 // listener outside an outage, even if the store keeps their renewed values.
@@ -33,19 +33,19 @@ struct CollectionRights {
 class RightsFinder {
  public:
   // While the chain is below `stored_height`, the present members of a collection are not known, and have no rights.
-  explicit RightsFinder(follower::JudgedState& chain, std::uint64_t stored_height = 0)
+  explicit RightsFinder(committer::StateView& chain, std::uint64_t stored_height = 0)
       : chain_(chain), stored_height_(stored_height) {}
 
   // Finds the rights to data that was committed in `block`. They have no policies if there is no such collection.
   base::Result<CollectionRights> Find(const CollectionName& name, std::uint64_t block);
 
  private:
-  follower::JudgedState& chain_;
+  committer::StateView& chain_;
   std::uint64_t stored_height_;
 };
 
 // Lists the collections that are defined now, and the organisation's implicit collection of each chaincode.
-base::Result<std::vector<CollectionName>> ListCollections(const follower::JudgedState& chain,
+base::Result<std::vector<CollectionName>> ListCollections(const committer::StateView& chain,
                                                           const std::string& organization);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

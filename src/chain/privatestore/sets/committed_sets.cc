@@ -5,7 +5,7 @@
 #include "common/common.pb.h"
 #include "msp/serialized_identity.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 std::vector<CommittedSet> FindCommittedSets(const validation::Transaction& transaction) {
   std::vector<CommittedSet> sets;
@@ -37,4 +37,4 @@ std::vector<wire::PkiId> EndorsersOf(const validation::Transaction& transaction,
   return endorsers;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -8,7 +8,7 @@
 #include "validation/transaction.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // One collection's part of a transaction. Borrows from the transaction.
 struct CommittedSet {
@@ -27,4 +27,4 @@ std::vector<CommittedSet> FindCommittedSets(const validation::Transaction& trans
 std::vector<wire::PkiId> EndorsersOf(const validation::Transaction& transaction,
                                      const std::vector<std::string>& organizations);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

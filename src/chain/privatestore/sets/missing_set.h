@@ -10,7 +10,7 @@
 #include "wire/message.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // The place of a private read-write set in the chain.
 struct SetPlace {
@@ -49,4 +49,4 @@ struct ReceivedSet {
   std::vector<wire::PrivateDataElement> older{};
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

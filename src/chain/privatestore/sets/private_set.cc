@@ -8,7 +8,7 @@
 #include "validation/read_fields.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 
@@ -108,4 +108,4 @@ bool IsCommittedSet(ByteView rwset, const CommittedSet& committed, const KeyTest
          std::ranges::any_of(SplitHashes(committed.key_hashes), is_purged);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "privatestore/sets/committed_sets.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // These are the numbers of the fields of kvrwset.KVRWSet that a private set has.
 inline constexpr std::uint32_t kWritesField = 3;
@@ -43,4 +43,4 @@ bool HasWrites(base::ByteView rwset, const std::vector<const state::KeyWrite*>& 
 // then have each key that is not purged here with the right value.
 bool IsCommittedSet(base::ByteView rwset, const CommittedSet& committed, const KeyTest& is_purged);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

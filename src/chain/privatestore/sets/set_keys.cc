@@ -3,7 +3,7 @@
 #include "ledger/block_index.h"
 #include "state/state_keys.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 
@@ -97,4 +97,4 @@ std::unexpected<base::Error> Undecodable(ByteView what) {
   return base::Fail(base::ErrorCode::kCorrupt, "the store of private data has a record that does not decode: {}", what);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

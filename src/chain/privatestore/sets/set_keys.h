@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "privatestore/sets/missing_set.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using KeyRange = std::pair<std::string, std::string>;        // the first one, and the first one behind the last
 using CollectionName = std::pair<std::string, std::string>;  // chaincode, collection
@@ -82,4 +82,4 @@ inline std::uint64_t ToSeconds(base::WallTime time) {
 // Returns the error for a record that does not decode.
 std::unexpected<base::Error> Undecodable(base::ByteView what);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

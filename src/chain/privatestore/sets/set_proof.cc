@@ -9,7 +9,7 @@
 #include "ledger/varint.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -135,7 +135,7 @@ std::vector<std::string> KeysWithMetadata(ByteView rwset) {
   return keys;
 }
 
-Result<std::string> WithoutPossiblyPurged(follower::JudgedState& chain, const SetPlace& place, ByteView rwset,
+Result<std::string> WithoutPossiblyPurged(committer::StateView& chain, const SetPlace& place, ByteView rwset,
                                           std::uint64_t unseen) {
   std::string rest;
   for (const wire::Field& field : EntryFieldsOf(rwset)) {
@@ -147,4 +147,4 @@ Result<std::string> WithoutPossiblyPurged(follower::JudgedState& chain, const Se
   return rest;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -13,7 +13,7 @@
 #include "privatestore/sets/missing_set.h"
 #include "privatestore/sets/private_set.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // One write of a set, by its hashes.
 struct SetEntry {
@@ -47,10 +47,10 @@ std::vector<std::string> KeysWithMetadata(base::ByteView rwset);
 
 // A snapshot does not tell which keys were purged. This returns the set without the former values that a block from
 // `unseen` on may have purged. It reads the world state, and returns its errors.
-base::Result<std::string> WithoutPossiblyPurged(follower::JudgedState& chain, const SetPlace& place,
+base::Result<std::string> WithoutPossiblyPurged(committer::StateView& chain, const SetPlace& place,
                                                 base::ByteView rwset, std::uint64_t unseen);
 
 // Returns whether the set writes a value or metadata.
 bool HasKeys(base::ByteView rwset);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -5,7 +5,7 @@
 
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -73,4 +73,4 @@ Result<void> CommittedStore::NoteUnrecorded(const SetPlace& place, std::uint64_t
   return {};
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -11,7 +11,7 @@
 #include "privatestore/store/committed_store.h"
 #include "privatestore/store/index_walk.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -87,7 +87,7 @@ Result<std::vector<std::string>> CommittedReader::ListSamples(std::uint64_t end)
   return ids;
 }
 
-Result<bool> CommittedReader::CheckSnapshot(const follower::JudgedState& chain) const {
+Result<bool> CommittedReader::CheckSnapshot(const committer::StateView& chain) const {
   if (chain.first_block() == 0) return false;
   GRAPEVINE_ASSIGN(const auto& ids, ListSamples(chain.first_block()));
   if (ids.empty()) return false;
@@ -137,4 +137,4 @@ Result<void> CommittedStore::MendSet(const SetPlace& place, const SetFacts& fact
   return batch_.changes.size() < kMaxOpenChanges ? Result<void>() : index_->Write(std::exchange(batch_, {}), false);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -8,7 +8,7 @@
 #include "privatestore/store/value_entries.h"
 #include "state/state_keys.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -255,4 +255,4 @@ KeyTest CommittedStore::PurgedKeysOf(const SetPlace& place, Result<void>& error)
   };
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

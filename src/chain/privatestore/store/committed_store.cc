@@ -14,7 +14,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -302,7 +302,7 @@ Result<void> CommittedStore::Load() {
   return {};
 }
 
-Result<IndexWork> CommittedStore::UpdateIndexes(const follower::JudgedState& chain,
+Result<IndexWork> CommittedStore::UpdateIndexes(const committer::StateView& chain,
                                                 const std::vector<IndexedCollection>* wanted,
                                                 std::uint64_t oldest_reader) {
   IndexWork work;
@@ -506,4 +506,4 @@ Result<void> CommittedStore::Sync() {
   return Write(true);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -21,7 +21,7 @@
 #include "privatestore/store/value_indexes.h"
 #include "state/state_reader.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // The amount of data that the store has of one collection.
 struct CollectionUse {
@@ -221,7 +221,7 @@ class CommittedReader {
   // Looks for the remembered transactions from before the chain's snapshot. Returns true if there are some, and the
   // snapshot has all of them. Fails with kInvalid if it has none of them, since it is then another network's.
   // A chain without `beginning()` need not know these transactions, and is never taken for another network.
-  base::Result<bool> CheckSnapshot(const follower::JudgedState& chain) const;
+  base::Result<bool> CheckSnapshot(const committer::StateView& chain) const;
 
  protected:
   std::string Key(char kind, base::ByteView rest) const;
@@ -349,7 +349,7 @@ class CommittedStore : public CommittedReader {
 
   // Does and writes the next part of the work on the indexes. `wanted` has the indexes of fields, or is null if they
   // are not known. No query reads a world state below the height `oldest_reader`.
-  base::Result<IndexWork> UpdateIndexes(const follower::JudgedState& chain,
+  base::Result<IndexWork> UpdateIndexes(const committer::StateView& chain,
                                         const std::vector<IndexedCollection>* wanted, std::uint64_t oldest_reader);
 
   // Sets where queries learn for which world states the index by key is exact. By default they check every row.
@@ -413,4 +413,4 @@ class CommittedStore : public CommittedReader {
   ValueIndexes indexes_{*index_, prefix_};
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -7,7 +7,7 @@
 #include "privatestore/store/imported_sets.h"
 #include "privatestore/store/transient_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 namespace {
 
@@ -208,4 +208,4 @@ void Compaction::Work() {
       });
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -13,7 +13,7 @@
 #include "base/files.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Erases the removed sets of `blocks` and the deleted `entries` from the disk, and blocks until that is done. Ranges
 // that are at most `max_gap` blocks apart are compacted together. Any thread.
@@ -91,4 +91,4 @@ class Compaction {
   base::Handle step_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

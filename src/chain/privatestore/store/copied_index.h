@@ -6,7 +6,7 @@
 #include "base/files.h"
 #include "base/result.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Any thread. The copy remembers what it has to erase, also across restarts.
 class CopiedIndex : public base::KeyValueIndex {
@@ -19,4 +19,4 @@ class CopiedIndex : public base::KeyValueIndex {
   virtual base::Result<void> RestorePushed() { return {}; }
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

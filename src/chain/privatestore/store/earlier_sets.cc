@@ -10,7 +10,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -108,4 +108,4 @@ Result<void> EarlierSets::SetAsidePart(const std::string& ledger, std::string& c
   return {};
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

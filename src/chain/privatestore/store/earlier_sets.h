@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // What the store knew of a ledger that was replaced or shortened.
 struct EarlierLedger {
@@ -55,4 +55,4 @@ class EarlierSets {
   std::string prefix_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/worker_shared.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // The store's jobs write it, and the jobs of queries read it. Only workers use it.
 class ExactIndex {
@@ -68,4 +68,4 @@ class ExactIndex {
   base::WorkerShared<std::shared_ptr<const View>> view_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -4,7 +4,7 @@
 
 #include "privatestore/store/index_walk.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -78,4 +78,4 @@ Result<std::map<SetPlace, std::string>> ImportedSets::Read(std::uint64_t block) 
   return sets;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

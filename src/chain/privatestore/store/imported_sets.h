@@ -15,7 +15,7 @@
 #include "privatestore/sets/committed_sets.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Keys of this kind have a place, and their values are private read-write sets. set_keys.h has the other kinds.
 inline constexpr char kImportedKind = 'i';
@@ -50,4 +50,4 @@ class ImportedSets {
   std::string prefix_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

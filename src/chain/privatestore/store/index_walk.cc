@@ -6,7 +6,7 @@
 #include "privatestore/sets/set_keys.h"
 #include "state/state_keys.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 namespace {
 
@@ -58,4 +58,4 @@ base::Result<void> ScanBlock(
   });
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

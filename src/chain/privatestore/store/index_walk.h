@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "privatestore/sets/missing_set.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Visits each key that begins with `prefix`, in their order, until there is an error. `rest` is what follows the
 // prefix. `visit` may use the index and change it: keys that it adds need not be visited. Blocks on the disk.
@@ -25,4 +25,4 @@ base::Result<void> ScanBlock(
     const base::KeyValueIndex& index, const std::string& prefix, std::uint64_t block,
     const std::function<void(const SetPlace& place, base::ByteView rest, base::ByteView value)>& visit);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

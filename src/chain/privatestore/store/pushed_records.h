@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "privatestore/store/transient_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 struct PushedChange {
   std::string id;                // It is the id of StoredSet.
@@ -27,4 +27,4 @@ base::Result<std::vector<std::string>> ListPushedSets(const base::KeyValueIndex&
 base::Result<std::optional<PushedSet>> ReadPushedSet(const base::KeyValueIndex& index, const std::string& channel,
                                                      const std::string& id);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -10,7 +10,7 @@
 #include "base/worker_shared.h"
 #include "privatestore/sets/set_keys.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // What earlier queries have found out about one collection.
 struct QueryVerdict {
@@ -30,4 +30,4 @@ struct QueryGuard {
   base::WorkerShared<std::map<CollectionName, QueryVerdict>> verdicts;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

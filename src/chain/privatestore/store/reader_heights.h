@@ -7,7 +7,7 @@
 #include <map>
 #include <memory>
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 class ExactIndex;
 class RemovedSets;
@@ -63,4 +63,4 @@ class ReaderHeights {
   std::shared_ptr<const std::uint64_t> newest_;  // Keeping it saves an allocation for each reader.
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

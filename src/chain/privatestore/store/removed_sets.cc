@@ -8,7 +8,7 @@
 #include "privatestore/store/exact_index.h"
 #include "privatestore/store/query_guard.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 ReaderHeights::ReaderHeights()
     : removed_(std::make_shared<RemovedSets>()),
@@ -96,4 +96,4 @@ base::Result<std::optional<std::string>> RemovedValues::Find(base::ByteView key,
   return std::nullopt;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -16,7 +16,7 @@
 #include "privatestore/store/reader_heights.h"
 #include "privatestore/store/value_entries.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // The store's jobs write it, and the jobs of queries read it through RemovedValues. Only workers use it.
 class RemovedSets {
@@ -88,4 +88,4 @@ class RemovedValues {
   std::multimap<base::ByteView, base::ByteView> by_key_;  // It has the first values, as far as Find has needed them.
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Records this durably for the blocks from `first` on. No gatherer of the channel may exist. It blocks on the disk, and
 // returns the store's errors.
@@ -21,4 +21,4 @@ inline base::Result<void> RevisitBlocks(CommittedStore& store, std::uint64_t fir
   return store.Sync();
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

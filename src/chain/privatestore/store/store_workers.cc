@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 namespace {
 
@@ -46,4 +46,4 @@ void StoreWorkers::Look() {
   }
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -9,7 +9,7 @@
 #include "base/files.h"
 #include "base/workers.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Internal to the library. One executor; everything borrowed must outlive it. Destroying it drops the jobs that wait.
 class StoreWorkers final : public base::Workers {
@@ -30,4 +30,4 @@ class StoreWorkers final : public base::Workers {
   base::Handle next_look_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

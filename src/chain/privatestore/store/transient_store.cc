@@ -19,7 +19,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -554,4 +554,4 @@ Result<bool> TransientStore::Purge(std::uint64_t height) {
   return more;
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -23,7 +23,7 @@
 #include "privatestore/sets/set_keys.h"
 #include "wire/pki_id.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Identifies a set by its transaction and collection.
 struct SetName {
@@ -194,4 +194,4 @@ class TransientStore {
   std::map<std::string, std::pair<std::string, crypto::Digest>> configs_;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -7,7 +7,7 @@
 #include "privatestore/store/committed_store.h"
 #include "privatestore/store/value_entries.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -50,4 +50,4 @@ Result<std::vector<state::Version>> CommittedReader::CandidatesFor(const Collect
   return std::vector(versions.begin(), versions.end());
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

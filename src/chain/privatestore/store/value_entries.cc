@@ -9,7 +9,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 
@@ -174,4 +174,4 @@ base::Result<std::optional<std::string>> ReadCopiedValue(const base::KeyValueInd
   return std::string(content->value);
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

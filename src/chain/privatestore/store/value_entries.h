@@ -13,7 +13,7 @@
 #include "base/result.h"
 #include "privatestore/store/value_indexes.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // A collection's record of kUseKind has this field if the indexes follow its sets. Earlier releases drop it whenever
 // they change a set.
@@ -99,4 +99,4 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
 base::Result<std::optional<std::string>> ReadCopiedValue(const base::KeyValueIndex& store, const std::string& channel,
                                                          const SetPlace& place, base::ByteView key);
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -11,7 +11,7 @@
 #include "query/effort.h"
 #include "query/sort_key.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -291,4 +291,4 @@ Result<bool> ValueIndexes::HasEntry(const SetPlace& place, ByteView key) const {
   return entry.has_value();
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

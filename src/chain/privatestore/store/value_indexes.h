@@ -19,7 +19,7 @@
 #include "privatestore/sets/private_set.h"
 #include "privatestore/sets/set_keys.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 // Names an index. The default value is the index by key, which covers all collections.
 struct IndexedCollection {
@@ -87,7 +87,7 @@ class ValueIndexes {
   // Does the next part of building or removing an index.
   base::Result<void> Continue(base::IndexBatch& batch, IndexWork& work);
   // Does the next part of deleting the entries that no state from the height `oldest_reader` on needs.
-  base::Result<void> Prune(const follower::JudgedState& chain, std::uint64_t oldest_reader, base::IndexBatch& batch,
+  base::Result<void> Prune(const committer::StateView& chain, std::uint64_t oldest_reader, base::IndexBatch& batch,
                            IndexWork& work);
 
   // Returns the first block that has a set which Prune has not compared with the world state, or UINT64_MAX.
@@ -125,8 +125,8 @@ class ValueIndexes {
                               base::ByteView rwset, base::IndexBatch& batch);
   base::Result<bool> RemovePart(const IndexedCollection& name, base::IndexBatch& batch, IndexWork& work);
   base::Result<bool> HasEntry(const SetPlace& place, base::ByteView key) const;
-  base::Result<bool> FindOutdated(const follower::JudgedState& state, base::IndexBatch& batch);
-  base::Result<void> CheckSet(const follower::JudgedState& state, const SetPlace& place,
+  base::Result<bool> FindOutdated(const committer::StateView& state, base::IndexBatch& batch);
+  base::Result<void> CheckSet(const committer::StateView& state, const SetPlace& place,
                               const std::vector<base::ByteView>& keys, std::set<std::string>& seen, Outdated& outdated,
                               base::IndexBatch& batch);
   base::Result<void> DeleteOutdated(const Outdated& outdated, base::IndexBatch& batch);
@@ -145,4 +145,4 @@ class ValueIndexes {
   std::uint64_t pruned_entries_ = 0;
 };
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -9,7 +9,7 @@
 #include "privatestore/store/value_indexes.h"
 #include "query/effort.h"
 
-namespace grapevine::privatedata {
+namespace grapevine::privatestore {
 
 using base::ByteView;
 using base::Result;
@@ -124,7 +124,7 @@ Result<void> ValueIndexes::Doubt(const SetPlace& place, ByteView key, base::Inde
   return {};
 }
 
-Result<void> ValueIndexes::Prune(const follower::JudgedState& chain, std::uint64_t oldest_reader,
+Result<void> ValueIndexes::Prune(const committer::StateView& chain, std::uint64_t oldest_reader,
                                  base::IndexBatch& batch, IndexWork& work) {
   if (catalog_.indexes.front().phase != Phase::kComplete) return {};
   std::size_t waiting = 0;
@@ -146,7 +146,7 @@ Result<void> ValueIndexes::Prune(const follower::JudgedState& chain, std::uint64
 }
 
 // Checks the keys of the next unchecked sets, and returns whether more can be checked at once.
-Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state, base::IndexBatch& batch) {
+Result<bool> ValueIndexes::FindOutdated(const committer::StateView& state, base::IndexBatch& batch) {
   const std::string prefix = prefix_ + kUncheckedKind;
   std::vector<SetPlace> places;
   const auto scanned =
@@ -182,7 +182,7 @@ Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state, base
 }
 
 // `seen` has the keys that were compared with this state already.
-Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const SetPlace& place,
+Result<void> ValueIndexes::CheckSet(const committer::StateView& state, const SetPlace& place,
                                     const std::vector<ByteView>& keys, std::set<std::string>& seen, Outdated& outdated,
                                     base::IndexBatch& batch) {
   const std::string prefix = ValueEntryPrefix(prefix_, {.collection = {place.chaincode, place.collection}});
@@ -297,4 +297,4 @@ IndexGarbage ValueIndexes::TakeGarbage(std::uint64_t stored_bytes) {
   return std::exchange(garbage_, {});
 }
 
-}  // namespace grapevine::privatedata
+}  // namespace grapevine::privatestore

@@ -38,7 +38,7 @@ void CarriedSets::AddTransaction(const wire::PkiId& sender, std::uint64_t block,
     const std::size_t bytes = CarriedBytes(chaincode, collection, rwset);
     if (rwset.empty() || bytes_ + bytes > max_bytes_) return;
     // The copy keeps the blocks of the response out of memory.
-    const auto added = sets_.emplace(SetPlace{block, index, std::string(chaincode), std::string(collection)},
+    const auto added = sets_.emplace(privatestore::SetPlace{block, index, std::string(chaincode), std::string(collection)},
                                      Set{sender, base::Bytes::Copy(rwset), executor_.Now()});
     if (added.second) bytes_ += bytes;
   };
@@ -53,7 +53,7 @@ void CarriedSets::AddTransaction(const wire::PkiId& sender, std::uint64_t block,
   });
 }
 
-std::optional<CarriedSets::Set> CarriedSets::Take(const SetPlace& place) {
+std::optional<CarriedSets::Set> CarriedSets::Take(const privatestore::SetPlace& place) {
   auto taken = sets_.extract(place);
   if (taken.empty()) return std::nullopt;
   bytes_ -= CarriedBytes(taken.key().chaincode, taken.key().collection, taken.mapped().rwset);

@@ -26,7 +26,7 @@ class CarriedSets {
   CarriedSets& operator=(const CarriedSets&) = delete;
 
   void Add(const wire::PkiId& sender, const wire::StateResponse& response);
-  std::optional<Set> Take(const SetPlace& place);
+  std::optional<Set> Take(const privatestore::SetPlace& place);
 
  private:
   void AddTransaction(const wire::PkiId& sender, std::uint64_t block, base::ByteView payload);
@@ -35,7 +35,7 @@ class CarriedSets {
   base::Executor& executor_;
   std::size_t max_bytes_;
   base::Duration lifetime_;
-  std::map<SetPlace, Set> sets_;
+  std::map<privatestore::SetPlace, Set> sets_;
   std::size_t bytes_ = 0;
   base::Handle expiry_;
 };

@@ -50,7 +50,7 @@ void Givers::Update(const std::vector<channel::ChannelMember>& members) {
                 [](const auto& entry) { return !entry.second.is_member && entry.second.state == State::kFree; });
 }
 
-std::optional<Givers::Choice> Givers::Choose(const MissingSet& set, const PeersAsked& asked, base::SteadyTime now,
+std::optional<Givers::Choice> Givers::Choose(const privatestore::MissingSet& set, const PeersAsked& asked, base::SteadyTime now,
                                              const std::function<bool(const wire::PkiId&)>& occupied) const {
   using Rank = std::tuple<bool, bool, bool, int, bool, std::uint64_t>;
   std::optional<std::pair<Rank, Choice>> best;
@@ -138,7 +138,7 @@ void Givers::Lives(const wire::PkiId& peer) {
   found->second.alone_until = {};
 }
 
-void Givers::Judged(const wire::PkiId& peer, bool right) {
+void Givers::NoteVerdict(const wire::PkiId& peer, bool right) {
   if (const auto found = givers_.find(peer); found != givers_.end()) found->second.wrong = !right;
 }
 

@@ -52,12 +52,12 @@ class Givers {
     bool busy = false;         // has no room now, and is worth waiting for
   };
 
-  Givers(base::Random& random, const PrivateDataLimits& limits) : random_(random), limits_(limits) {}
+  Givers(base::Random& random, const privatestore::PrivateDataLimits& limits) : random_(random), limits_(limits) {}
 
   // The members as they are now; what is known of those that stay is kept.
   void Update(const std::vector<channel::ChannelMember>& members);
   // Nothing if nobody is left who can have the set. Peers that are `occupied` count as busy.
-  std::optional<Choice> Choose(const MissingSet& set, const PeersAsked& asked, base::SteadyTime now,
+  std::optional<Choice> Choose(const privatestore::MissingSet& set, const PeersAsked& asked, base::SteadyTime now,
                                const std::function<bool(const wire::PkiId&)>& occupied) const;
   // Whether a choice can be anything but busy.
   bool HasRoom() const { return requests_ < limits_.max_asked_peers || room_ > 0; }
@@ -77,7 +77,7 @@ class Givers {
   void Readmit(const wire::PkiId& peer);
   // Something came from it, late or not.
   void Lives(const wire::PkiId& peer);
-  void Judged(const wire::PkiId& peer, bool right);
+  void NoteVerdict(const wire::PkiId& peer, bool right);
 
  private:
   enum class State : std::uint8_t { kFree, kCollecting, kAsked };
@@ -103,7 +103,7 @@ class Givers {
   void Free(Giver& giver);
 
   base::Random& random_;
-  PrivateDataLimits limits_;
+  privatestore::PrivateDataLimits limits_;
   std::map<wire::PkiId, Giver> givers_;
   std::size_t requests_ = 0;  // being collected or under way
   std::size_t room_ = 0;      // in those being collected

@@ -22,7 +22,7 @@ std::uint64_t BytesReceivedFrom(const comm::Comm& comm, const wire::PkiId& peer)
   return comm.Peer(peer).value_or(comm::PeerState()).received_bytes;
 }
 
-wire::PrivateDataDigest DigestOfMissing(const MissingSet& set) {
+wire::PrivateDataDigest DigestOfMissing(const privatestore::MissingSet& set) {
   return {.tx_id = set.tx_id,
           .chaincode = set.place.chaincode,
           .collection = set.place.collection,
@@ -33,7 +33,7 @@ wire::PrivateDataDigest DigestOfMissing(const MissingSet& set) {
 }  // namespace
 
 SetRequester::SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,
-                           PrivateDataLimits limits, Observers observers)
+                           privatestore::PrivateDataLimits limits, Observers observers)
     : environment_(std::move(environment)),
       gossip_(gossip),
       channel_(std::move(channel)),
@@ -69,12 +69,12 @@ SetRequester::~SetRequester() = default;
 
 // ---- What is wanted
 
-void SetRequester::Ask(std::vector<MissingSet> sets) {
+void SetRequester::Ask(std::vector<privatestore::MissingSet> sets) {
   if (wanted_.empty() && environment_.executor.Now() - last_request_ > kBudgetLifetime) {
-    budget_ = gossip::RequestBudget(limits_.first_sets_in_flight);
+    budget_ = spreading::RequestBudget(limits_.first_sets_in_flight);
   }
-  std::map<wire::PkiId, std::pair<Answer, std::vector<ReceivedSet>>> carried;
-  for (MissingSet& set : sets) {
+  std::map<wire::PkiId, std::pair<Answer, std::vector<privatestore::ReceivedSet>>> carried;
+  for (privatestore::MissingSet& set : sets) {
     const auto [entry, added] = wanted_.try_emplace(set.place);
     WantedPtr& wanted = entry->second;
     if (added) {
@@ -117,7 +117,7 @@ void SetRequester::Release(const WantedPtr& wanted) {
   if (--wanted->pending == 0 && !wanted->over) waiting_.insert(wanted);
 }
 
-void SetRequester::NotFound(const SetPlace& place) {
+void SetRequester::NotFound(const privatestore::SetPlace& place) {
   const WantedPtr wanted = wanted_.at(place);
   Remove(wanted);
   const auto tell = observers_.not_found;  // may destroy this object
@@ -174,7 +174,7 @@ std::size_t SetRequester::Room(std::size_t share) const {
 }
 
 void SetRequester::Step() {
-  if (unjudged_bytes_ >= limits_.max_unjudged_bytes) return;  // a verdict goes on
+  if (unchecked_bytes_ >= limits_.max_unchecked_bytes) return;  // a verdict goes on
   const base::SteadyTime now = environment_.executor.Now();
   const std::vector<channel::ChannelMember> members = gossip_.PeersOfChannel(channel_);
   givers_.Update(members);
@@ -247,7 +247,7 @@ void SetRequester::Send(const wire::PkiId& peer, std::vector<WantedPtr> sets) {
 void SetRequester::Received(const comm::ReceivedMessage& message) {
   const wire::PkiId& sender = message.connection().pki_id;
   Answer answer{.sender = sender, .bytes = message.envelope().encoded().size()};
-  std::vector<ReceivedSet> received;
+  std::vector<privatestore::ReceivedSet> received;
   const auto& elements = message.message().As<wire::PrivateDataResponse>()->elements;
   std::vector<wire::PrivateDataElement> unasked;
   for (std::size_t i = 0; i < std::min(elements.size(), limits_.max_digests); ++i) {
@@ -268,8 +268,8 @@ void SetRequester::Received(const comm::ReceivedMessage& message) {
 }
 
 // What this peer was asked for, once.
-void SetRequester::Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<ReceivedSet>& received) {
-  const auto found = wanted_.find(PlaceOf(element.digest));
+void SetRequester::Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<privatestore::ReceivedSet>& received) {
+  const auto found = wanted_.find(privatestore::PlaceOf(element.digest));
   if (found == wanted_.end() || found->second->set.tx_id != element.digest.tx_id) return;
   const WantedPtr& wanted = found->second;
   AskedPeer* asked = wanted->asked.Find(answer.sender);
@@ -307,7 +307,7 @@ void SetRequester::Unanswered(const wire::PkiId& peer) {
   const Request& request = found.mapped();
   const base::SteadyTime now = environment_.executor.Now();
   givers_.Unanswered(peer, request.sets.size(), now, BytesReceivedFrom(gossip_.comm(), peer));
-  if (transfers_.IsSending(peer)) budget_ = gossip::RequestBudget(1);  // the sets are far larger than expected
+  if (transfers_.IsSending(peer)) budget_ = spreading::RequestBudget(1);  // the sets are far larger than expected
   for (const WantedPtr& wanted : request.sets) {
     wanted->late_until = std::max(wanted->late_until, now + limits_.late_answer_timeout);
     // A member that lacked the set a moment ago may have fetched it from the peer that this one cannot reach.
@@ -332,35 +332,35 @@ void SetRequester::Release(const Request& request, const wire::PkiId& peer, bool
 
 // ---- Verdicts
 
-void SetRequester::Tell(Answer answer, std::vector<ReceivedSet> received) {
+void SetRequester::Tell(Answer answer, std::vector<privatestore::ReceivedSet> received) {
   const std::uint64_t id = next_answer_++;
-  unjudged_bytes_ += answer.bytes;
-  unjudged_.emplace(id, std::move(answer));
+  unchecked_bytes_ += answer.bytes;
+  unchecked_.emplace(id, std::move(answer));
   std::move_only_function<void(const std::vector<bool>&)> done =
-      [judge = lifetime_.Guard([this, id](const std::vector<bool>& right) { Judged(id, right); }),
-       destroyed = base::Handle(lifetime_.Guard([this, id] { Judged(id, {}); }))](
-          const std::vector<bool>& right) mutable { judge(right); };
+      [take = lifetime_.Guard([this, id](const std::vector<bool>& right) { TakeVerdicts(id, right); }),
+       destroyed = base::Handle(lifetime_.Guard([this, id] { TakeVerdicts(id, {}); }))](
+          const std::vector<bool>& right) mutable { take(right); };
   environment_.executor.Post(lifetime_.Guard([this, received = std::move(received), done = std::move(done)]() mutable {
     const auto tell = observers_.received;  // may destroy this object
     tell(std::move(received), std::move(done));
   }));
 }
 
-void SetRequester::NotePartial(const SetPlace& place) {
+void SetRequester::NotePartial(const privatestore::SetPlace& place) {
   if (const auto found = wanted_.find(place); found != wanted_.end()) found->second->is_partial = true;
 }
 
 // Takes the verdicts on an answer. A second call for the same answer does nothing.
-void SetRequester::Judged(std::uint64_t id, const std::vector<bool>& right) {
-  const auto judged = unjudged_.extract(id);
-  if (judged.empty()) return;
-  const Answer& answer = judged.mapped();
-  unjudged_bytes_ -= answer.bytes;
+void SetRequester::TakeVerdicts(std::uint64_t id, const std::vector<bool>& right) {
+  const auto entry = unchecked_.extract(id);
+  if (entry.empty()) return;
+  const Answer& answer = entry.mapped();
+  unchecked_bytes_ -= answer.bytes;
   for (std::size_t i = 0; i < std::min(answer.sets.size(), right.size()); ++i) {
     if (!right[i] || answer.sets[i]->over) continue;
     received_.Add();
     durations_.Observe(environment_.executor.Now() - answer.sets[i]->since);
-    givers_.Judged(answer.sender, true);
+    givers_.NoteVerdict(answer.sender, true);
     Remove(answer.sets[i]);
   }
   std::size_t wrong = 0;
@@ -371,7 +371,7 @@ void SetRequester::Judged(std::uint64_t id, const std::vector<bool>& right) {
   }
   if (wrong > 0) {
     wrong_.Add(wrong);
-    givers_.Judged(answer.sender, false);
+    givers_.NoteVerdict(answer.sender, false);
     if (log_limit_.Allow()) {
       environment_.log.Warn("channel {}: {} private data sets from {} are not what was asked for", channel_, wrong,
                             answer.sender.Short());

@@ -34,23 +34,23 @@ class SetRequester {
     // Sets have come. Call `done` once, with whether each of them is right: for those that are not others are asked.
     // Nothing, or destroying `done`, means that nobody knows: others are asked likewise, and nobody is blamed. What is
     // right is not asked for any more.
-    std::function<void(std::vector<ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done)>
+    std::function<void(std::vector<privatestore::ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done)>
         received;
     // Everybody who can have this set and answers has been asked in vain; nobody, if nobody is there. It is not asked
     // for any more.
-    std::function<void(const MissingSet& set, const std::vector<wire::PkiId>& asked)> not_found;
+    std::function<void(const privatestore::MissingSet& set, const std::vector<wire::PkiId>& asked)> not_found;
     // Returns whether applications wait for a set. The other sets are the backlog, which goes last.
-    std::function<bool(const SetPlace& place)> is_awaited = [](const SetPlace&) { return true; };
+    std::function<bool(const privatestore::SetPlace& place)> is_awaited = [](const privatestore::SetPlace&) { return true; };
   };
 
   SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,
-               PrivateDataLimits limits, Observers observers);
+               privatestore::PrivateDataLimits limits, Observers observers);
   ~SetRequester();
   SetRequester(const SetRequester&) = delete;
   SetRequester& operator=(const SetRequester&) = delete;
 
   // Each set ends with success or with `not_found`. One that is being asked for already is ignored.
-  void Ask(std::vector<MissingSet> sets);
+  void Ask(std::vector<privatestore::MissingSet> sets);
   // The number of sets that are being asked for.
   std::size_t size() const { return wanted_.size(); }
   // Returns whether a peer has not answered its last request.
@@ -60,11 +60,11 @@ class SetRequester {
   // Repeats the requests that a peer has not answered, because it is reachable again.
   void AskAgain(const wire::PkiId& peer);
   // Call this before the verdict on a set of which only a part came. Others are asked, and its sender is not blamed.
-  void NotePartial(const SetPlace& place);
+  void NotePartial(const privatestore::SetPlace& place);
 
  private:
   struct Wanted {
-    MissingSet set;
+    privatestore::MissingSet set;
     base::SteadyTime since;
     bool is_backlog = false;
     PeersAsked asked{};
@@ -83,7 +83,7 @@ class SetRequester {
   };
   struct Request {
     std::uint64_t nonce = 0;
-    gossip::RequestBudget::Mark mark;
+    spreading::RequestBudget::Mark mark;
     std::vector<WantedPtr> sets;
     base::Handle timeout;
   };
@@ -99,22 +99,22 @@ class SetRequester {
   bool IsArriving(Wanted& wanted);
   std::size_t Room(std::size_t share) const;
   void Send(const wire::PkiId& peer, std::vector<WantedPtr> sets);
-  void NotFound(const SetPlace& place);
+  void NotFound(const privatestore::SetPlace& place);
   void Remove(const WantedPtr& wanted);
   void Release(const WantedPtr& wanted);
 
   void Received(const comm::ReceivedMessage& message);
-  void Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<ReceivedSet>& received);
+  void Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<privatestore::ReceivedSet>& received);
   void Answered(const wire::PkiId& peer, std::size_t bytes);
   void Unanswered(const wire::PkiId& peer);
   void Release(const Request& request, const wire::PkiId& peer, bool too_large);
-  void Tell(Answer answer, std::vector<ReceivedSet> received);
-  void Judged(std::uint64_t id, const std::vector<bool>& right);
+  void Tell(Answer answer, std::vector<privatestore::ReceivedSet> received);
+  void TakeVerdicts(std::uint64_t id, const std::vector<bool>& right);
 
   base::Environment environment_;
   channel::GossipService& gossip_;
   std::string channel_;
-  PrivateDataLimits limits_;
+  privatestore::PrivateDataLimits limits_;
   Observers observers_;
   base::Counter& received_;
   base::Counter& wrong_;
@@ -122,16 +122,16 @@ class SetRequester {
   base::LogLimit log_limit_;
 
   Givers givers_;
-  gossip::TransferWatch transfers_;
-  gossip::RequestBudget budget_;
+  spreading::TransferWatch transfers_;
+  spreading::RequestBudget budget_;
   base::SteadyTime last_request_{};
   base::SteadyTime backlog_yields_until_{};
   std::size_t awaited_ = 0;  // So many wanted sets are not backlog.
-  std::map<SetPlace, WantedPtr> wanted_;
+  std::map<privatestore::SetPlace, WantedPtr> wanted_;
   std::set<WantedPtr, AwaitedFirst> waiting_;  // the sets still to be asked for
   std::map<wire::PkiId, Request> requests_;
-  std::map<std::uint64_t, Answer> unjudged_;
-  std::size_t unjudged_bytes_ = 0;  // their total size
+  std::map<std::uint64_t, Answer> unchecked_;
+  std::size_t unchecked_bytes_ = 0;  // their total size
   std::uint64_t next_answer_ = 1;
   bool step_soon_ = false;
   base::Handle late_step_;

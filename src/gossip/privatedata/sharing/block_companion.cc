@@ -13,7 +13,7 @@ namespace grapevine::privatedata {
 using base::Result;
 
 BlockCompanion::BlockCompanion(base::Environment environment, msp::MessageCrypto& crypto, base::KeyValueIndex& index,
-                               follower::GetJudgedState chain, const std::string& channel)
+                               committer::GetStateView chain, const std::string& channel)
     : environment_(std::move(environment)),
       crypto_(crypto),
       reader_(index, channel),
@@ -22,14 +22,14 @@ BlockCompanion::BlockCompanion(base::Environment environment, msp::MessageCrypto
 
 BlockCompanion::~BlockCompanion() = default;
 
-Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedReader& reader,
-                                                               follower::JudgedState& chain, std::uint64_t first,
+Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const privatestore::CommittedReader& reader,
+                                                               committer::StateView& chain, std::uint64_t first,
                                                                std::uint64_t end, std::size_t max_bytes,
                                                                std::uint64_t stored_height) {
   GRAPEVINE_TRY(reader.CheckPurgesHold(first));
   std::vector<Held> held;
   std::size_t bytes = 0;
-  const auto read = reader.ForEachHeld(first, end, [&](const SetPlace& place, base::ByteView rwset) {
+  const auto read = reader.ForEachHeld(first, end, [&](const privatestore::SetPlace& place, base::ByteView rwset) {
     bytes += rwset.size();
     if (bytes <= max_bytes) held.push_back({.place = place, .rwset = std::string(rwset), .policies = {}});
     return bytes <= max_bytes;
@@ -37,10 +37,10 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
   if (!read) return std::unexpected(read.error());
   // Another thread may have recovered the store since the first check.
   GRAPEVINE_TRY(reader.CheckPurgesHold(first));
-  RightsFinder finder(chain, stored_height);
+  privatestore::RightsFinder finder(chain, stored_height);
   for (Held& set : held) {
     GRAPEVINE_ASSIGN(auto&& rights, finder.Find({set.place.chaincode, set.place.collection}, set.place.block));
-    if (!HasExpired(set.place.block, rights.block_to_live, chain.height())) set.policies = std::move(rights.policies);
+    if (!privatestore::HasExpired(set.place.block, rights.block_to_live, chain.height())) set.policies = std::move(rights.policies);
   }
   return held;
 }
@@ -51,7 +51,7 @@ base::Handle BlockCompanion::Find(const comm::ConnectionInfo& requester, std::ui
   Search& search = searches_[id];
   search.requester = requester;
   search.done = std::move(done);
-  std::shared_ptr<follower::JudgedState> chain = chain_();
+  std::shared_ptr<committer::StateView> chain = chain_();
   if (chain == nullptr || !reader_.IsOpen()) {  // without it the blocks do not wait
     search.step = environment_.executor.After(base::Duration::zero(), [this, id] { End(id); });
   } else {
@@ -62,13 +62,13 @@ base::Handle BlockCompanion::Find(const comm::ConnectionInfo& requester, std::ui
         },
         [this, id](Result<std::vector<Held>> held) {
           if (held) searches_.at(id).held = std::move(*held);
-          Judge(id);
+          CheckAccess(id);
         });
   }
   return base::Handle(lifetime_.Guard([this, id] { searches_.erase(id); }));
 }
 
-void BlockCompanion::Judge(std::uint64_t id) {
+void BlockCompanion::CheckAccess(std::uint64_t id) {
   Search& search = searches_.at(id);
   for (const Held& set : search.held) {
     for (const std::string& policy : set.policies) {
@@ -77,7 +77,7 @@ void BlockCompanion::Judge(std::uint64_t id) {
                                            search.requester.evidence_signature, search.requester.evidence_payload,
                                            [this, id, policy](const Result<void>& verdict) {
                                              searches_.at(id).admits[policy] = verdict.has_value();
-                                             Judge(id);
+                                             CheckAccess(id);
                                            });
       return;
     }
@@ -90,7 +90,7 @@ void BlockCompanion::End(std::uint64_t id) {
   std::map<std::uint64_t, std::map<std::uint64_t, ::rwset::TxPvtReadWriteSet>> transactions;  // by block and index
   for (Held& set : search.held) {
     if (std::ranges::any_of(set.policies, [&](const std::string& policy) { return search.admits.at(policy); })) {
-      AddSet(set.place, std::move(set.rwset), transactions[set.place.block][set.place.transaction]);
+      privatestore::AddSet(set.place, std::move(set.rwset), transactions[set.place.block][set.place.transaction]);
     }
   }
   Payloads payloads;

@@ -26,7 +26,7 @@ class BlockCompanion {
   using Done = std::move_only_function<void(Payloads payloads)>;
 
   BlockCompanion(base::Environment environment, msp::MessageCrypto& crypto, base::KeyValueIndex& index,
-                 follower::GetJudgedState chain, const std::string& channel);
+                 committer::GetStateView chain, const std::string& channel);
   ~BlockCompanion();
   BlockCompanion(const BlockCompanion&) = delete;
   BlockCompanion& operator=(const BlockCompanion&) = delete;
@@ -39,7 +39,7 @@ class BlockCompanion {
 
  private:
   struct Held {
-    SetPlace place;
+    privatestore::SetPlace place;
     std::string rwset;
     std::vector<std::string> policies;  // a peer must satisfy one of them
   };
@@ -51,16 +51,16 @@ class BlockCompanion {
     base::Handle step;
   };
 
-  static base::Result<std::vector<Held>> Read(const CommittedReader& reader, follower::JudgedState& chain,
+  static base::Result<std::vector<Held>> Read(const privatestore::CommittedReader& reader, committer::StateView& chain,
                                               std::uint64_t first, std::uint64_t end, std::size_t max_bytes,
                                               std::uint64_t stored_height);
-  void Judge(std::uint64_t id);
+  void CheckAccess(std::uint64_t id);
   void End(std::uint64_t id);
 
   base::Environment environment_;
   msp::MessageCrypto& crypto_;
-  CommittedReader reader_;
-  follower::GetJudgedState chain_;
+  privatestore::CommittedReader reader_;
+  committer::GetStateView chain_;
   std::string channel_;
   std::map<std::uint64_t, Search> searches_;
   std::uint64_t next_search_ = 1;

@@ -27,8 +27,8 @@ using FindUndefinedCollection = std::function<std::optional<base::Handle>(
 class PushReceiver {
  public:
   PushReceiver(base::Environment environment, channel::GossipService& gossip, msp::MessageCrypto& crypto,
-               const ledger::Ledger& ledger, SetWriter& writer, FindUndefinedCollection is_undefined,
-               std::string channel, const PrivateDataConfig& config, PrivateDataLimits limits);
+               const ledger::Ledger& ledger, privatestore::SetWriter& writer, FindUndefinedCollection is_undefined,
+               std::string channel, const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits);
 
  private:
   void Received(const comm::ReceivedMessagePtr& push);
@@ -43,12 +43,12 @@ class PushReceiver {
   channel::GossipService& gossip_;
   msp::MessageCrypto& crypto_;
   const ledger::Ledger& ledger_;
-  SetWriter& writer_;
+  privatestore::SetWriter& writer_;
   FindUndefinedCollection is_undefined_;
   std::set<std::pair<std::string, std::string>> defined_;  // chaincode and collection: need not be looked up again
   std::string channel_;
-  PrivateDataConfig config_;
-  PrivateDataLimits limits_;
+  privatestore::PrivateDataConfig config_;
+  privatestore::PrivateDataLimits limits_;
   base::Counter& stored_;
   base::LogLimit log_limit_;
   base::LogLimit disk_log_limit_;

@@ -22,7 +22,7 @@ namespace {
 
 // A set as a request's digest names it. There is none if the committed transaction at that place says something else.
 struct NamedSet {
-  SetName name;
+  privatestore::SetName name;
   std::optional<std::string> hash;
 };
 
@@ -40,8 +40,8 @@ class CommittedNames {
         const base::ByteView envelope = view_.transactions[digest.tx_in_block];
         known = transactions_.emplace(digest.tx_in_block, validation::ParseTransaction(envelope)).first;
       }
-      const auto sets = FindCommittedSets(known->second);
-      const auto expected = std::ranges::find_if(sets, [&](const CommittedSet& set) {
+      const auto sets = privatestore::FindCommittedSets(known->second);
+      const auto expected = std::ranges::find_if(sets, [&](const privatestore::CommittedSet& set) {
         return set.chaincode == digest.chaincode && set.collection == digest.collection;
       });
       if (expected == sets.end() || (!digest.tx_id.empty() && digest.tx_id != known->second.id)) return std::nullopt;
@@ -66,19 +66,19 @@ bool IsAnswerFinal(const SetReaders& readers, std::uint64_t block) {
 // A transaction that sets only a key's policy gives the key its version, but an older set has the value. A requester
 // cannot ask for that set if it has expired, or if the requester knows only a snapshot, which has no transaction ids.
 // So the older set is added unasked, with its own rights. Fabric's peers ignore it.
-Result<void> AddSetsOfValues(const SetReaders& readers, RightsFinder& rights, const PrivateDataDigest& digest,
+Result<void> AddSetsOfValues(const SetReaders& readers, privatestore::RightsFinder& rights, const PrivateDataDigest& digest,
                              base::ByteView rwset, std::vector<FoundSet>& sets) {
-  const CollectionName collection(digest.chaincode, digest.collection);
+  const privatestore::CollectionName collection(digest.chaincode, digest.collection);
   const state::Version own{digest.block, digest.tx_in_block};
-  ValueFinder values(readers.committed, collection);
+  privatestore::ValueFinder values(readers.committed, collection);
   std::set<state::Version> versions = {own};
-  for (const std::string& name : KeysWithMetadata(rwset)) {
+  for (const std::string& name : privatestore::KeysWithMetadata(rwset)) {
     GRAPEVINE_ASSIGN(const auto& key,
                      readers.chain->KeyOf(digest.chaincode, digest.collection, crypto::Sha256(name).view()));
     GRAPEVINE_ASSIGN(const auto& version, key ? values.Find(*key, own) : std::nullopt);
     if (!version || !versions.insert(*version).second) continue;
     GRAPEVINE_ASSIGN(auto&& admitted, rights.Find(collection, version->block));
-    if (!digest.tx_id.empty() && !HasExpired(version->block, admitted.block_to_live, readers.chain->height())) {
+    if (!digest.tx_id.empty() && !privatestore::HasExpired(version->block, admitted.block_to_live, readers.chain->height())) {
       continue;
     }
     const PrivateDataDigest older{.tx_id = {},
@@ -91,10 +91,10 @@ Result<void> AddSetsOfValues(const SetReaders& readers, RightsFinder& rights, co
   return {};
 }
 
-Result<void> AddUnlessExpired(const SetReaders& readers, RightsFinder& rights, const PrivateDataDigest& digest,
+Result<void> AddUnlessExpired(const SetReaders& readers, privatestore::RightsFinder& rights, const PrivateDataDigest& digest,
                               base::ByteView rwset, std::vector<FoundSet>& sets) {
   GRAPEVINE_ASSIGN(auto&& admitted, rights.Find({digest.chaincode, digest.collection}, digest.block));
-  if (HasExpired(digest.block, admitted.block_to_live, readers.chain->height())) return {};
+  if (privatestore::HasExpired(digest.block, admitted.block_to_live, readers.chain->height())) return {};
   if (digest.tx_id.empty() || admitted.block_to_live > 0) {
     GRAPEVINE_TRY(AddSetsOfValues(readers, rights, digest, rwset, sets));
   }
@@ -124,13 +124,13 @@ Result<FoundSets> FindSettledSets(const SetReaders& readers, std::span<const Wan
   if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return found;
   if (!checked) return std::unexpected(checked.error());
   GRAPEVINE_ASSIGN(const auto& progress, readers.committed.ReadProgress());
-  RightsFinder rights(*readers.chain, readers.collections_height);
+  privatestore::RightsFinder rights(*readers.chain, readers.collections_height);
   for (std::size_t bytes = 0; found.blocks < blocks.size() && bytes < max_bytes; ++found.blocks) {
     const std::uint64_t block = blocks[found.blocks].front().block;
     if (!progress.HasSettled(block) || block >= readers.chain->height()) break;
     std::vector<FoundSet> sets;
     for (const PrivateDataDigest& digest : blocks[found.blocks]) {
-      GRAPEVINE_ASSIGN(const auto& held, readers.committed.Read(PlaceOf(digest)));
+      GRAPEVINE_ASSIGN(const auto& held, readers.committed.Read(privatestore::PlaceOf(digest)));
       GRAPEVINE_ASSIGN(const auto& needs_block, DigestNeedsBlock(readers, digest, held.has_value()));
       if (needs_block) return found;
       if (!held) continue;
@@ -147,7 +147,7 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
   const std::uint64_t number = wanted.front().block;
   CommittedNames names(block);
   FoundSets found{.blocks = 1};
-  std::optional<RightsFinder> rights;
+  std::optional<privatestore::RightsFinder> rights;
   if (readers.chain != nullptr) {
     rights.emplace(*readers.chain, readers.collections_height);
     const auto checked = readers.committed.CheckPurgesHold(number);
@@ -160,15 +160,15 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
     const auto named = names.Find(digest);
     if (!named && !is_before_ledger) continue;
     const bool is_committed = is_before_ledger || (rights && named->hash);
-    GRAPEVINE_ASSIGN(const auto& held, is_committed ? readers.committed.Read(PlaceOf(digest)) : std::nullopt);
+    GRAPEVINE_ASSIGN(const auto& held, is_committed ? readers.committed.Read(privatestore::PlaceOf(digest)) : std::nullopt);
     if (held) {
       GRAPEVINE_TRY(AddUnlessExpired(readers, *rights, digest, *held, found.sets));
       continue;
     }
     if (!named) continue;
     GRAPEVINE_ASSIGN(auto&& sets, readers.pushed.Find(named->name, named->hash));
-    for (StoredSet& set : sets) {
-      auto terms = ReadCollection(set.collection_configs, digest.collection);
+    for (privatestore::StoredSet& set : sets) {
+      auto terms = privatestore::ReadCollection(set.collection_configs, digest.collection);
       if (terms) found.sets.push_back({digest, std::move(set), {std::move(terms->member_policy)}});
     }
   }
@@ -181,7 +181,7 @@ Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<Foun
     read.is_cut = read.bytes > 0 && wanted.pushed && read.bytes + wanted.pushed->bytes > max_bytes;
     if (read.is_cut) break;
     GRAPEVINE_ASSIGN(auto&& content, wanted.pushed ? readers.pushed.Read(wanted.pushed->id)
-                                                   : readers.committed.Read(PlaceOf(wanted.digest)));
+                                                   : readers.committed.Read(privatestore::PlaceOf(wanted.digest)));
     if (!content) continue;
     read.is_cut = read.bytes > 0 && read.bytes + content->size() > max_bytes;
     if (read.is_cut) break;

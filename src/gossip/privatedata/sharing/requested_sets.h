@@ -18,9 +18,9 @@
 namespace grapevine::privatedata {
 
 struct SetReaders {
-  TransientReader pushed;
-  CommittedReader committed;
-  std::shared_ptr<follower::JudgedState> chain;  // It is null unless the store is known to be this chain's.
+  privatestore::TransientReader pushed;
+  privatestore::CommittedReader committed;
+  std::shared_ptr<committer::StateView> chain;  // It is null unless the store is known to be this chain's.
   std::uint64_t collections_height = 0;          // The newest policies are known from this height on.
   std::uint64_t waiting_from = 0;                // Sets of blocks from here on may wait for their comparison.
 };
@@ -30,7 +30,7 @@ using WantedSets = std::vector<wire::PrivateDataDigest>;
 
 struct FoundSet {
   wire::PrivateDataDigest digest;
-  std::optional<StoredSet> pushed;    // It is empty for the committed set at the digest's place.
+  std::optional<privatestore::StoredSet> pushed;    // It is empty for the committed set at the digest's place.
   std::vector<std::string> policies;  // The requester must satisfy one of them.
 };
 

@@ -26,7 +26,7 @@ wire::PkiId AccountOf(const char* kind, const std::string& name) {
 }  // namespace
 
 SetDistributor::SetDistributor(const base::Environment& environment, Parts parts, std::string channel,
-                               const PrivateDataConfig& config)
+                               const privatestore::PrivateDataConfig& config)
     : environment_(environment),
       parts_(parts),
       channel_(std::move(channel)),
@@ -57,7 +57,7 @@ void SetDistributor::FindMembers(std::uint64_t id) {
   const auto peers = parts_.gossip.PeersOfChannel(channel_);
   for (std::size_t i = 0; i < distribution.shares.size(); ++i) {
     Share& share = distribution.shares[i];
-    auto terms = ReadCollection(share.set.collection_config, share.set.collection);
+    auto terms = privatestore::ReadCollection(share.set.collection_config, share.set.collection);
     if (!terms) return End(id, std::unexpected(terms.error()));
     share.terms = std::move(*terms);
     if (share.terms.required_peers == 0 && share.terms.max_peers == 0) continue;
@@ -68,13 +68,13 @@ void SetDistributor::FindMembers(std::uint64_t id) {
     const std::size_t needed = std::max(share.terms.required_peers, share.terms.max_peers);
     share.drawn = distribution.verifies_all || candidates.size() <= needed ? 0 : needed;
     if (share.drawn > 0) candidates = receivers_->Choose(std::move(candidates), needed);
-    for (const channel::ChannelMember* peer : candidates) Judge(id, i, *peer);
+    for (const channel::ChannelMember* peer : candidates) CheckMember(id, i, *peer);
   }
   if (distribution.awaited == 0) Send(id);
 }
 
-// Judges whether a peer is a member of the collection, by the last message that it signed in the channel.
-void SetDistributor::Judge(std::uint64_t id, std::size_t index, const channel::ChannelMember& member) {
+// Checks whether a peer is a member of the collection, by the last message that it signed in the channel.
+void SetDistributor::CheckMember(std::uint64_t id, std::size_t index, const channel::ChannelMember& member) {
   const auto known = parts_.gossip.identities().Get(member.peer.pki_id);
   if (!known) return;
   Distribution& distribution = distributions_.at(id);
@@ -83,9 +83,9 @@ void SetDistributor::Judge(std::uint64_t id, std::size_t index, const channel::C
       parts_.crypto.VerifyByPolicy(channel_, base::Bytes(distribution.shares[index].terms.member_policy),
                                    known->identity, member.state_info.signature(), member.state_info.payload(),
                                    [this, id, index, peer = member.peer.pki_id](const Result<void>& verdict) {
-                                     Distribution& judged = distributions_.at(id);
-                                     if (verdict) judged.shares[index].members.insert(peer);
-                                     if (--judged.awaited == 0) Send(id);
+                                     Distribution& checked = distributions_.at(id);
+                                     if (verdict) checked.shares[index].members.insert(peer);
+                                     if (--checked.awaited == 0) Send(id);
                                    }));
 }
 
@@ -101,7 +101,7 @@ std::vector<const channel::ChannelMember*> SetDistributor::Share::Eligible(
 void SetDistributor::Send(std::uint64_t id) {
   Distribution& distribution = distributions_.at(id);
   if (distribution.asks_spares) return PushToSpares(id);
-  const auto peers = parts_.gossip.PeersOfChannel(channel_);  // some may have gone since they were judged
+  const auto peers = parts_.gossip.PeersOfChannel(channel_);  // some may have gone since they were checked
   const auto lacks_drawn = [&](const Share& share) { return share.Eligible(peers).size() < share.drawn; };
   if (std::ranges::any_of(distribution.shares, lacks_drawn)) {
     distribution.verifies_all = true;
@@ -208,7 +208,7 @@ void SetDistributor::Pushed(std::uint64_t id, std::size_t index, const std::vect
   StepEnded(id);
 }
 
-// Stores the set as if it had been pushed here. A peer that judges behind its ledger must not count the age of new data
+// Stores the set as if it had been pushed here. A peer that validates behind its ledger must not count the age of new data
 // from there.
 void SetDistributor::Keep(std::uint64_t id, std::size_t index) {
   Distribution& distribution = distributions_.at(id);

@@ -45,12 +45,12 @@ class SetDistributor {
     channel::GossipService& gossip;
     msp::MessageCrypto& crypto;
     const ledger::Ledger& ledger;
-    SetWriter& writer;
+    privatestore::SetWriter& writer;
   };
   using Done = std::move_only_function<void(base::Result<void>)>;
 
   SetDistributor(const base::Environment& environment, Parts parts, std::string channel,
-                 const PrivateDataConfig& config);
+                 const privatestore::PrivateDataConfig& config);
   ~SetDistributor();
   SetDistributor(const SetDistributor&) = delete;
   SetDistributor& operator=(const SetDistributor&) = delete;
@@ -67,7 +67,7 @@ class SetDistributor {
  private:
   struct Share {
     EndorsedSet set;
-    CollectionTerms terms{};
+    privatestore::CollectionTerms terms{};
     std::set<wire::PkiId> members{};  // the peers that the collection admits
     std::vector<comm::RemotePeer> receivers{};
     std::size_t drawn = 0;        // So many peers were chosen for verification; 0: all were verified.
@@ -93,7 +93,7 @@ class SetDistributor {
   };
 
   void FindMembers(std::uint64_t id);
-  void Judge(std::uint64_t id, std::size_t index, const channel::ChannelMember& member);
+  void CheckMember(std::uint64_t id, std::size_t index, const channel::ChannelMember& member);
   void Send(std::uint64_t id);
   base::Result<void> Plan(Distribution& distribution, const std::vector<channel::ChannelMember>& peers);
   void PushAll(std::uint64_t id);
@@ -107,7 +107,7 @@ class SetDistributor {
   base::Environment environment_;
   Parts parts_;
   std::string channel_;
-  PrivateDataConfig config_;
+  privatestore::PrivateDataConfig config_;
   base::Histogram& send_durations_;
   base::LogLimit log_limit_;
   std::unique_ptr<PushReceivers> receivers_;

@@ -38,7 +38,7 @@ void AddEmptyElements(const std::vector<PrivateDataDigest>& digests, const std::
 // Answers either the backlog or the other requests, so that commits do not queue behind reconciliation.
 class SetResponder::Impl {
  public:
-  Impl(base::Environment environment, SetResponderParts parts, std::string channel, PrivateDataLimits limits,
+  Impl(base::Environment environment, SetResponderParts parts, std::string channel, privatestore::PrivateDataLimits limits,
        bool serves_backlog);
 
  private:
@@ -67,7 +67,7 @@ class SetResponder::Impl {
   void FindWithBlock(Id id);
   void Find(Id id, const base::Bytes& block);
   void Found(Id id, Result<FoundSets> found);
-  void Judge(Id id);
+  void CheckAccess(Id id);
   SetReaders Readers(const Answer& answer) const;
   void Read(Id id);
   void Respond(Id id);
@@ -75,10 +75,10 @@ class SetResponder::Impl {
 
   base::Environment environment_;
   SetResponderParts parts_;
-  TransientReader pushed_;
-  CommittedReader committed_;
+  privatestore::TransientReader pushed_;
+  privatestore::CommittedReader committed_;
   std::string channel_;
-  PrivateDataLimits limits_;
+  privatestore::PrivateDataLimits limits_;
   base::Counter& answers_;
   base::Counter& sets_sent_;
   base::Counter& dropped_;
@@ -91,7 +91,7 @@ class SetResponder::Impl {
 };
 
 SetResponder::Impl::Impl(base::Environment environment, SetResponderParts parts, std::string channel,
-                         PrivateDataLimits limits, bool serves_backlog)
+                         privatestore::PrivateDataLimits limits, bool serves_backlog)
     : environment_(std::move(environment)),
       parts_(std::move(parts)),
       pushed_(parts_.index, channel),
@@ -198,7 +198,7 @@ void SetResponder::Impl::Found(Id id, Result<FoundSets> found) {
   answer.next += found->blocks;
   answer.found = std::move(found->sets);
   answer.final_blocks.merge(found->final_blocks);
-  Judge(id);
+  CheckAccess(id);
 }
 
 SetReaders SetResponder::Impl::Readers(const Answer& answer) const {
@@ -207,7 +207,7 @@ SetReaders SetResponder::Impl::Readers(const Answer& answer) const {
 }
 
 // The requester is who has authenticated; under the configuration of this moment.
-void SetResponder::Impl::Judge(Id id) {
+void SetResponder::Impl::CheckAccess(Id id) {
   Answer& answer = answering_.at(id);
   const std::string* open = nullptr;
   for (const FoundSet& set : answer.found) {
@@ -221,7 +221,7 @@ void SetResponder::Impl::Judge(Id id) {
       parts_.crypto.VerifyByPolicy(channel_, base::Bytes::Copy(*open), requester.identity, requester.evidence_signature,
                                    requester.evidence_payload, [this, id, policy = *open](const Result<void>& verdict) {
                                      answering_.at(id).admits[policy] = verdict.has_value();
-                                     Judge(id);
+                                     CheckAccess(id);
                                    });
 }
 
@@ -269,7 +269,7 @@ void SetResponder::Impl::Respond(Id id) {
 }
 
 SetResponder::SetResponder(base::Environment environment, SetResponderParts parts, std::string channel,
-                           PrivateDataLimits limits)
+                           privatestore::PrivateDataLimits limits)
     : recent_(std::make_unique<Impl>(environment, parts, channel, limits, false)),
       backlog_(std::make_unique<Impl>(std::move(environment), std::move(parts), std::move(channel), limits, true)) {}
 SetResponder::~SetResponder() = default;

@@ -21,8 +21,8 @@ struct SetResponderParts {
   msp::MessageCrypto& crypto;
   const ledger::Ledger& ledger;
   base::KeyValueIndex& index;
-  SetWriter& writer;
-  follower::GetJudgedState chain;                          // empty: nothing is judged here
+  privatestore::SetWriter& writer;
+  committer::GetStateView chain;                          // empty: nothing is validated here
   std::function<std::uint64_t()> collections_height = {};  // PrivateDataParts describes it.
 };
 
@@ -33,7 +33,7 @@ struct SetResponderParts {
 // requests beyond the bounds are dropped and counted. Internal to the library. One executor; destroying it stops it.
 class SetResponder {
  public:
-  SetResponder(base::Environment environment, SetResponderParts parts, std::string channel, PrivateDataLimits limits);
+  SetResponder(base::Environment environment, SetResponderParts parts, std::string channel, privatestore::PrivateDataLimits limits);
   ~SetResponder();
   SetResponder(const SetResponder&) = delete;
   SetResponder& operator=(const SetResponder&) = delete;

@@ -18,7 +18,7 @@ constexpr base::Duration kCommitPause = std::chrono::milliseconds(100);
 // A peer that has just started gets this long to find the holders of a fleeting set.
 constexpr base::Duration kFleetingWait = std::chrono::seconds(3);
 
-SetPlace StartOfBlock(std::uint64_t block) { return {block, 0, {}, {}}; }
+privatestore::SetPlace StartOfBlock(std::uint64_t block) { return {block, 0, {}, {}}; }
 
 bool IsInFetch(const MissingTable::Record* record) {
   return record != nullptr && record->wait <= MissingTable::Wait::kNobody;
@@ -65,7 +65,7 @@ void MissingTable::File(Entry& entry) {
   if (groups.none()) records_.erase(records_.find(entry.set.place));
 }
 
-const MissingTable::Record* MissingTable::Find(const SetPlace& place) const {
+const MissingTable::Record* MissingTable::Find(const privatestore::SetPlace& place) const {
   const auto found = records_.find(place);
   return found == records_.end() ? nullptr : &found->second;
 }
@@ -73,7 +73,7 @@ const MissingTable::Record* MissingTable::Find(const SetPlace& place) const {
 // Returns kNoOutage if the group has no set from that block on.
 std::uint64_t MissingTable::FirstBlock(Group group, std::uint64_t from) const {
   const auto first = indexes_[group].lower_bound(StartOfBlock(from));
-  return first == indexes_[group].end() ? kNoOutage : (*first)->set.place.block;
+  return first == indexes_[group].end() ? privatestore::kNoOutage : (*first)->set.place.block;
 }
 
 std::vector<MissingTable::Entry*> MissingTable::OfBlock(Group group, std::uint64_t block) const {
@@ -82,25 +82,25 @@ std::vector<MissingTable::Entry*> MissingTable::OfBlock(Group group, std::uint64
 
 // ---- Results of the store
 
-void MissingTable::Update(const StoreOutcome& outcome, base::SteadyTime now) {
+void MissingTable::Update(const privatestore::StoreOutcome& outcome, base::SteadyTime now) {
   now_ = now;
-  for (std::size_t i = 0; const MissingSet& set : outcome.gathered.missing) {
+  for (std::size_t i = 0; const privatestore::MissingSet& set : outcome.gathered.missing) {
     Add(set, i++ < outcome.gathered.new_missing, /*is_described=*/true);
   }
   for (const auto& [place, record] : outcome.listed_missing) {
     // The wait begins anew, because a peer that is down or cannot store fetches nothing.
-    if (record.is_awaited) Add(DescribeMissing(place, record, {}), /*is_new=*/true, /*is_described=*/false);
+    if (record.is_awaited) Add(privatestore::DescribeMissing(place, record, {}), /*is_new=*/true, /*is_described=*/false);
   }
-  for (const OvertakenSet& set : outcome.overtaken) Overtake(set);
-  for (const SetPlace& place : outcome.arrived) {
+  for (const privatestore::OvertakenSet& set : outcome.overtaken) Overtake(set);
+  for (const privatestore::SetPlace& place : outcome.arrived) {
     if (!outcome.received.empty() && !IsInFetch(Find(place))) actions_.reconciled.push_back(place.block);
     Remove(place, /*has_arrived=*/true);
   }
-  for (const SetPlace& place : outcome.found) Remove(place, /*has_arrived=*/false);
+  for (const privatestore::SetPlace& place : outcome.found) Remove(place, /*has_arrived=*/false);
 }
 
 // A set that is not `is_described` lacks its collection's members.
-void MissingTable::Add(const MissingSet& set, bool is_new, bool is_described) {
+void MissingTable::Add(const privatestore::MissingSet& set, bool is_new, bool is_described) {
   Entry* entry = FindEntry(set.place);
   const bool has_wait = IsInFetch(entry);
   const bool has_room = (is_new ? Count(kLasting) + Count(kFleeting) : Count(kFetched)) < limits_.max_missing;
@@ -115,7 +115,7 @@ void MissingTable::Add(const MissingSet& set, bool is_new, bool is_described) {
 }
 
 // Adds the set, or the stand-in at `place`, to the fetch of its block.
-MissingTable::Entry& MissingTable::BeginWait(const MissingSet& set, const SetPlace& place, bool is_new) {
+MissingTable::Entry& MissingTable::BeginWait(const privatestore::MissingSet& set, const privatestore::SetPlace& place, bool is_new) {
   Fetch& fetch = fetches_.try_emplace(place.block, Fetch{.since = now_}).first->second;
   timeouts_.emplace(fetch.renewed, place.block);
   if (is_new) fetch.holders.Add(set);
@@ -139,7 +139,7 @@ void MissingTable::MakeDue(Entry& entry, bool is_first) {
   File(entry);
 }
 
-void MissingTable::Overtake(const OvertakenSet& set) {
+void MissingTable::Overtake(const privatestore::OvertakenSet& set) {
   const Record* record = Find(set.place);
   if (!IsInFetch(record) || !record->leaves_gap) return;
   std::uint64_t first = set.place.block;
@@ -152,7 +152,7 @@ void MissingTable::Overtake(const OvertakenSet& set) {
 }
 
 // Ends all waits for a set that is no longer missing. Only a stored copy restarts timeouts.
-void MissingTable::Remove(const SetPlace& place, bool has_arrived) {
+void MissingTable::Remove(const privatestore::SetPlace& place, bool has_arrived) {
   Entry* const entry = FindEntry(place);
   const bool is_in_fetch = IsInFetch(entry);
   const Record* const waiting = is_in_fetch ? entry : Find(StartOfBlock(place.block));
@@ -176,26 +176,26 @@ void MissingTable::Remove(const SetPlace& place, bool has_arrived) {
 
 // ---- Pages of the store's missing sets
 
-std::optional<SetPlace> MissingTable::NextUnread(base::SteadyTime now) const {
+std::optional<privatestore::SetPlace> MissingTable::NextUnread(base::SteadyTime now) const {
   const std::uint64_t block = FirstBlock(kUnread, read_to_ ? read_to_->block : 0);
-  if (block == kNoOutage || now < next_pass_ || Count(kBeyond) >= limits_.max_wanted) return std::nullopt;
+  if (block == privatestore::kNoOutage || now < next_pass_ || Count(kBeyond) >= limits_.max_wanted) return std::nullopt;
   return read_to_ && read_to_->block == block ? *read_to_ : StartOfBlock(block - 1);
 }
 
-void MissingTable::Read(std::vector<MissingSet> sets, base::SteadyTime now) {
+void MissingTable::Read(std::vector<privatestore::MissingSet> sets, base::SteadyTime now) {
   now_ = now;
   read_to_ = sets.size() == kPageSets ? std::optional(sets.back().place) : std::nullopt;
   if (!read_to_) next_pass_ = now + kRestTime;
-  for (MissingSet& set : sets) Offer(std::move(set), /*is_round=*/false, /*is_first=*/false);
+  for (privatestore::MissingSet& set : sets) Offer(std::move(set), /*is_round=*/false, /*is_first=*/false);
 }
 
-void MissingTable::Listed(std::vector<MissingSet> sets, bool is_owed, base::SteadyTime now) {
+void MissingTable::Listed(std::vector<privatestore::MissingSet> sets, bool is_owed, base::SteadyTime now) {
   now_ = now;
-  for (MissingSet& set : sets) Offer(std::move(set), /*is_round=*/true, is_owed);
+  for (privatestore::MissingSet& set : sets) Offer(std::move(set), /*is_round=*/true, is_owed);
 }
 
 // The page's description replaces the record's, because the collection's members may have changed.
-void MissingTable::Offer(MissingSet set, bool is_round, bool is_first) {
+void MissingTable::Offer(privatestore::MissingSet set, bool is_round, bool is_first) {
   Entry* entry = FindEntry(set.place);
   if (entry == nullptr) {
     const bool has_stand_in = IsUrgent(StartOfBlock(set.place.block));
@@ -217,7 +217,7 @@ void MissingTable::Offer(MissingSet set, bool is_round, bool is_first) {
 
 // ---- Answers
 
-void MissingTable::Received(const SetPlace& place, base::SteadyTime now) {
+void MissingTable::Received(const privatestore::SetPlace& place, base::SteadyTime now) {
   now_ = now;
   if (Entry* const entry = FindEntry(place)) {
     entry->request = Request::kIdle;
@@ -225,14 +225,14 @@ void MissingTable::Received(const SetPlace& place, base::SteadyTime now) {
   }
 }
 
-bool MissingTable::NeedsReached(const SetPlace& place) const {
+bool MissingTable::NeedsReached(const privatestore::SetPlace& place) const {
   const Record* const record = Find(place);
   return record != nullptr && !record->set.is_valid;
 }
 
 // Retries go before later sets, because data of later blocks does not restart their timeouts. So that lost sets cannot
 // keep later ones from their turn, each refusal of an earlier attempt prolongs the rest, until the turn brings data.
-void MissingTable::NotFound(const SetPlace& place, std::size_t asked_peers, bool has_waited, base::SteadyTime now) {
+void MissingTable::NotFound(const privatestore::SetPlace& place, std::size_t asked_peers, bool has_waited, base::SteadyTime now) {
   now_ = now;
   Entry* const entry = FindEntry(place);
   if (entry == nullptr || !IsInAttempt(*entry)) return;
@@ -291,7 +291,7 @@ void MissingTable::EndWait(Entry& entry) {
 void MissingTable::EndFleeting(base::SteadyTime now) {
   now_ = now;
   if (config_.waits_one_round) return;  // Only listeners wait that long.
-  for (std::uint64_t block = FirstBlock(kFleeting); block != kNoOutage; block = FirstBlock(kFleeting, block + 1)) {
+  for (std::uint64_t block = FirstBlock(kFleeting); block != privatestore::kNoOutage; block = FirstBlock(kFleeting, block + 1)) {
     const Fetch& fetch = fetches_.at(block);
     if (now - fetch.since < kFleetingWait || Reaches(fetch.holders)) continue;
     actions_.has_changed = true;
@@ -354,7 +354,7 @@ MissingTable::Actions MissingTable::Take() {
     if (Count(kResting + is_urgent) > 0) actions_.deadline = std::min(actions_.deadline, rests_[is_urgent].ends);
   }
   if (!timeouts_.empty()) actions_.deadline = std::min(actions_.deadline, timeouts_.begin()->first + patience_);
-  if (read_to_ && FirstBlock(kUnread, read_to_->block) == kNoOutage) Read({}, now_);
+  if (read_to_ && FirstBlock(kUnread, read_to_->block) == privatestore::kNoOutage) Read({}, now_);
   FindOldestWait();
   return std::exchange(actions_, {});
 }
@@ -363,27 +363,27 @@ MissingTable::Actions MissingTable::Take() {
 void MissingTable::FindOldestWait() {
   const std::uint64_t oldest = FirstBlock(kLasting);
   gaps_.erase(gaps_.begin(), gaps_.upper_bound(std::min(oldest, FirstBlock(kAwaited))));
-  const std::uint64_t first_gap = gaps_.empty() ? kNoOutage : gaps_.begin()->second;
+  const std::uint64_t first_gap = gaps_.empty() ? privatestore::kNoOutage : gaps_.begin()->second;
   const auto fetch = fetches_.find(oldest);
   const base::Duration age = fetch == fetches_.end() ? patience_ : now_ - fetch->second.since;
-  FindOutage(std::min(oldest, first_gap), oldest == kNoOutage ? base::Duration::zero() : age);
+  FindOutage(std::min(oldest, first_gap), oldest == privatestore::kNoOutage ? base::Duration::zero() : age);
 }
 
 void MissingTable::FindOutage(std::uint64_t oldest, base::Duration age) {
   if (oldest != oldest_wait_) {
     if (now_ >= outage_from_) past_outages_.emplace_back(oldest_wait_, now_ + kCatchUpTime);
     oldest_wait_ = oldest;
-    outage_from_ = oldest == kNoOutage ? kNever : now_ + kShortestOutage - age;
+    outage_from_ = oldest == privatestore::kNoOutage ? kNever : now_ + kShortestOutage - age;
   }
   while (!past_outages_.empty() && now_ >= past_outages_.front().second) past_outages_.pop_front();
-  const auto [past, end] = past_outages_.empty() ? std::pair(kNoOutage, kNever) : past_outages_.front();
-  actions_.outage = std::min(past, now_ >= outage_from_ ? oldest : kNoOutage);
+  const auto [past, end] = past_outages_.empty() ? std::pair(privatestore::kNoOutage, kNever) : past_outages_.front();
+  actions_.outage = std::min(past, now_ >= outage_from_ ? oldest : privatestore::kNoOutage);
   actions_.deadline = std::min({actions_.deadline, end, now_ >= outage_from_ ? kNever : outage_from_});
 }
 
 // ---- Queries
 
-bool MissingTable::IsUrgent(const SetPlace& place) const {
+bool MissingTable::IsUrgent(const privatestore::SetPlace& place) const {
   const Record* const record = Find(place);
   return record != nullptr && IsUrgentRecord(*record);
 }
@@ -392,11 +392,11 @@ bool MissingTable::IsPending(std::uint64_t block) const {
   return FirstBlock(kLasting, block) == block || FirstBlock(kFleeting, block) == block;
 }
 
-const SetPlace* MissingTable::FindAwaited(const state::Version& first, const state::Version& last,
-                                          const CollectionName* collection) const {
+const privatestore::SetPlace* MissingTable::FindAwaited(const state::Version& first, const state::Version& last,
+                                          const privatestore::CollectionName* collection) const {
   for (auto entry = indexes_[kAwaited].lower_bound(StartOfBlock(first.block)); entry != indexes_[kAwaited].end();
        ++entry) {
-    const SetPlace& set = (*entry)->set.place;
+    const privatestore::SetPlace& set = (*entry)->set.place;
     if (set.block > last.block) break;
     const state::Version version{set.block, set.transaction};
     const bool matches =

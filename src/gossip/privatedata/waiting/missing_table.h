@@ -22,7 +22,7 @@ struct Holders {
   std::set<wire::PkiId> endorsers;
   std::set<std::string> organizations;
 
-  void Add(const MissingSet& set) {
+  void Add(const privatestore::MissingSet& set) {
     endorsers.insert(set.endorsers.begin(), set.endorsers.end());
     organizations.insert(set.organizations.begin(), set.organizations.end());
   }
@@ -65,7 +65,7 @@ class MissingTable {
     kIdle,     // It is left to the rounds.
   };
   struct Record {
-    MissingSet set;
+    privatestore::MissingSet set;
     Wait wait = Wait::kOver;
     Request request = Request::kIdle;
     bool is_first = false;  // The attempt is the first since the set went missing, or since a member has come.
@@ -78,34 +78,34 @@ class MissingTable {
     std::uint64_t block = 0;
     base::Duration duration{};
     std::size_t found = 0;
-    std::vector<MissingSet> missing{};
+    std::vector<privatestore::MissingSet> missing{};
   };
   struct Actions {
-    std::vector<MissingSet> ask{};            // Report each of these to NotFound or Received.
-    std::vector<SetPlace> overdue{};          // The store must not await these again after a restart.
+    std::vector<privatestore::MissingSet> ask{};            // Report each of these to NotFound or Received.
+    std::vector<privatestore::SetPlace> overdue{};          // The store must not await these again after a restart.
     std::vector<EndedFetch> ended{};          // These fetches are complete, or have timed out.
     std::vector<std::uint64_t> reconciled{};  // A set of each of these blocks has come after its fetch.
     bool has_changed = false;                 // A wait or a first attempt may have ended.
     bool owes_round = false;                  // A set was left out before any peer was asked for it.
     base::SteadyTime deadline = kNever;       // Call Advance then.
-    std::uint64_t outage = kNoOutage;         // The present outage has begun at this block.
+    std::uint64_t outage = privatestore::kNoOutage;         // The present outage has begun at this block.
   };
 
-  MissingTable(base::Duration patience, const PrivateDataConfig& config, const PrivateDataLimits& limits)
+  MissingTable(base::Duration patience, const privatestore::PrivateDataConfig& config, const privatestore::PrivateDataLimits& limits)
       : patience_(patience), config_(config), limits_(limits) {}
   MissingTable(const MissingTable&) = delete;
   MissingTable& operator=(const MissingTable&) = delete;
 
   // Reports what a job of the store has found missing, stored or removed.
-  void Update(const StoreOutcome& outcome, base::SteadyTime now);
+  void Update(const privatestore::StoreOutcome& outcome, base::SteadyTime now);
   // Reports a page of a round. The attempts of an owed round count as first ones.
-  void Listed(std::vector<MissingSet> sets, bool is_owed, base::SteadyTime now);
+  void Listed(std::vector<privatestore::MissingSet> sets, bool is_owed, base::SteadyTime now);
   // Reports the page that NextUnread has asked for, which is empty if it could not be read.
-  void Read(std::vector<MissingSet> sets, base::SteadyTime now);
+  void Read(std::vector<privatestore::MissingSet> sets, base::SteadyTime now);
   // Reports that the store has accepted a peer's answer for a set.
-  void Received(const SetPlace& place, base::SteadyTime now);
+  void Received(const privatestore::SetPlace& place, base::SteadyTime now);
   // Reports that an attempt has not brought a set. `has_waited` tells that one of the peers was silent.
-  void NotFound(const SetPlace& place, std::size_t asked_peers, bool has_waited, base::SteadyTime now);
+  void NotFound(const privatestore::SetPlace& place, std::size_t asked_peers, bool has_waited, base::SteadyTime now);
   // Sets the reachable holders. Call it before Advance and EndFleeting, and before NotFound if NeedsReached says so.
   void SetReached(Holders reached) { reached_ = std::move(reached); }
   // Ends the wait for fleeting sets whose holders are unreachable.
@@ -113,16 +113,16 @@ class MissingTable {
   void Advance(base::SteadyTime now);
   Actions Take();
 
-  const Record* Find(const SetPlace& place) const;
-  bool NeedsReached(const SetPlace& place) const;
+  const Record* Find(const privatestore::SetPlace& place) const;
+  bool NeedsReached(const privatestore::SetPlace& place) const;
   // Returns the place after which the store's missing sets should now be read upwards, if any.
-  std::optional<SetPlace> NextUnread(base::SteadyTime now) const;
+  std::optional<privatestore::SetPlace> NextUnread(base::SteadyTime now) const;
   // Returns whether a set goes before the backlog.
-  bool IsUrgent(const SetPlace& place) const;
+  bool IsUrgent(const privatestore::SetPlace& place) const;
   bool IsPending(std::uint64_t block) const;
   // Returns the first awaited set of these transactions, both included, or null. Without `collection` any one counts.
-  const SetPlace* FindAwaited(const state::Version& first, const state::Version& last,
-                              const CollectionName* collection = nullptr) const;
+  const privatestore::SetPlace* FindAwaited(const state::Version& first, const state::Version& last,
+                              const privatestore::CollectionName* collection = nullptr) const;
   // Returns whether a set of a block below `height` is in its first attempt.
   bool IsFetchingBelow(std::uint64_t height) const { return FirstBlock(kFirst) < height; }
   // Returns when an awaited set of a block below `end` has last arrived. Times older than `patience` may be forgotten.
@@ -159,8 +159,8 @@ class MissingTable {
   struct ByPlace {
     using is_transparent = void;
     bool operator()(const Entry* a, const Entry* b) const { return a->set.place < b->set.place; }
-    bool operator()(const Entry* a, const SetPlace& b) const { return a->set.place < b; }
-    bool operator()(const SetPlace& a, const Entry* b) const { return a < b->set.place; }
+    bool operator()(const Entry* a, const privatestore::SetPlace& b) const { return a->set.place < b; }
+    bool operator()(const privatestore::SetPlace& a, const Entry* b) const { return a < b->set.place; }
   };
   struct Fetch {
     base::SteadyTime since;
@@ -177,18 +177,18 @@ class MissingTable {
 
   static std::bitset<kGroups> GroupsOf(const Record& record);
   void File(Entry& entry);
-  Entry* FindEntry(const SetPlace& place) { return const_cast<Entry*>(static_cast<const Entry*>(Find(place))); }
+  Entry* FindEntry(const privatestore::SetPlace& place) { return const_cast<Entry*>(static_cast<const Entry*>(Find(place))); }
   std::size_t Count(std::size_t group) const { return indexes_[group].size(); }
   std::size_t Busy(bool is_urgent) const { return Count(kDue + is_urgent) + Count(kAsked + is_urgent); }
   std::uint64_t FirstBlock(Group group, std::uint64_t from = 0) const;
   std::vector<Entry*> OfBlock(Group group, std::uint64_t block) const;
 
-  void Add(const MissingSet& set, bool is_new, bool is_described);
-  Entry& BeginWait(const MissingSet& set, const SetPlace& place, bool is_new);
-  void Offer(MissingSet set, bool is_round, bool is_first);
+  void Add(const privatestore::MissingSet& set, bool is_new, bool is_described);
+  Entry& BeginWait(const privatestore::MissingSet& set, const privatestore::SetPlace& place, bool is_new);
+  void Offer(privatestore::MissingSet set, bool is_round, bool is_first);
   void MakeDue(Entry& entry, bool is_first);
-  void Overtake(const OvertakenSet& set);
-  void Remove(const SetPlace& place, bool has_arrived);
+  void Overtake(const privatestore::OvertakenSet& set);
+  void Remove(const privatestore::SetPlace& place, bool has_arrived);
   bool EndAttempt(Entry& entry, std::size_t asked_peers);
   base::Duration RestTime(bool is_urgent) const;
   void EndWait(Entry& entry);
@@ -198,23 +198,23 @@ class MissingTable {
   void FindOutage(std::uint64_t oldest, base::Duration age);
 
   base::Duration patience_;
-  PrivateDataConfig config_;
-  PrivateDataLimits limits_;
+  privatestore::PrivateDataConfig config_;
+  privatestore::PrivateDataLimits limits_;
   base::SteadyTime now_{};
   Holders reached_;
   Actions actions_;
 
-  std::map<SetPlace, Entry> records_;
+  std::map<privatestore::SetPlace, Entry> records_;
   std::array<std::set<Entry*, ByPlace>, kGroups> indexes_;  // Only File changes them.
   std::array<Rest, 2> rests_;
-  std::optional<SetPlace> read_to_;  // The pass over the unread sets has come so far.
+  std::optional<privatestore::SetPlace> read_to_;  // The pass over the unread sets has come so far.
   base::SteadyTime next_pass_ = base::SteadyTime::min();
 
   std::map<std::uint64_t, Fetch> fetches_;
   std::set<std::pair<base::SteadyTime, std::uint64_t>> timeouts_;
   std::map<std::uint64_t, base::SteadyTime> arrivals_;  // Later blocks have later times.
   std::map<std::uint64_t, std::uint64_t> gaps_;  // The height that ends a gap maps to its first block. None overlap.
-  std::uint64_t oldest_wait_ = kNoOutage;
+  std::uint64_t oldest_wait_ = privatestore::kNoOutage;
   base::SteadyTime outage_from_ = kNever;  // The wait at that block becomes an outage then.
   std::deque<std::pair<std::uint64_t, base::SteadyTime>> past_outages_;  // Each has its block and its end.
 };

@@ -41,14 +41,14 @@ class Rounds {
     return !last_ && !is_next_owed_ && pause_ >= kLeastPause && result_ <= most;
   }
   // Returns the end of the previous page, or nothing if this page begins a round.
-  std::optional<SetPlace> BeginPage(base::SteadyTime now) {
+  std::optional<privatestore::SetPlace> BeginPage(base::SteadyTime now) {
     if (last_) return last_;
     is_owed_ = std::exchange(is_next_owed_, false);
     result_ = Result::kInVain;
     due_ = since_ = now;
     return std::nullopt;
   }
-  void Continue(SetPlace last) { last_ = std::move(last); }
+  void Continue(privatestore::SetPlace last) { last_ = std::move(last); }
   // Returns whether an empty page shows that nothing is missing.
   bool IsDoneIfEmpty() const { return !last_ && result_ != Result::kMoreMissing; }
   // Ends the round, and returns its duration. Start plans the next one, which comes soon if this one `is_done`.
@@ -70,7 +70,7 @@ class Rounds {
   enum class Result : std::uint8_t { kInVain, kAlone, kProgress, kMoreMissing };
 
   std::optional<base::SteadyTime> due_;  // It is empty while no round is planned.
-  std::optional<SetPlace> last_;
+  std::optional<privatestore::SetPlace> last_;
   Result result_ = Result::kProgress;
   bool is_owed_ = false;
   bool is_next_owed_ = true;

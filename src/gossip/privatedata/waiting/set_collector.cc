@@ -16,7 +16,7 @@ void WarnOfFetch(const base::Logger& log, const std::string& channel, const Miss
   constexpr std::size_t kMaxNamed = 10;
   std::string sets;
   for (std::size_t i = 0; i < std::min(fetch.missing.size(), kMaxNamed); ++i) {
-    const MissingSet& set = fetch.missing[i];
+    const privatestore::MissingSet& set = fetch.missing[i];
     sets += fmt::format("{}txID: {}, seq: {}, namespace: {}, collection: {}", i == 0 ? "" : "; ", set.tx_id,
                         set.place.transaction, set.place.chaincode, set.place.collection);
   }
@@ -31,7 +31,7 @@ void WarnOfFetch(const base::Logger& log, const std::string& channel, const Miss
 }  // namespace
 
 SetCollector::SetCollector(const base::Environment& environment, Parts parts, const std::string& channel,
-                           const PrivateDataConfig& config, PrivateDataLimits limits)
+                           const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits)
     : environment_(environment),
       parts_(std::move(parts)),
       channel_(channel),
@@ -51,7 +51,7 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
                  {.received = std::bind_front(&SetCollector::Received, this),
                   .not_found = std::bind_front(&SetCollector::NotFound, this),
                   .is_awaited = std::bind_front(&MissingTable::IsUrgent, table_.get())}) {
-  parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
+  parts_.writer.OnOutcome([this](const privatestore::StoreOutcome& outcome) { Update(outcome); });
   if (config_.reconciliation_enabled && rounds_->Start(Now()))
     LookLater();  // Sets may be missing since an earlier start.
 }
@@ -67,7 +67,7 @@ void SetCollector::Act() {
   }
   reconciled_ += actions.reconciled.size();
   for (const auto block : actions.reconciled)
-    reconciled_blocks_ = BlockRange::Around(reconciled_blocks_, {block, block});
+    reconciled_blocks_ = privatestore::BlockRange::Around(reconciled_blocks_, {block, block});
   if (reconciled_ > 0 && table_->busy() == 0) {
     environment_.log.Info(
         "channel {}: Reconciliation cycle finished successfully. {} private data sets of blocks {} to {} are here",
@@ -92,10 +92,10 @@ void SetCollector::Act() {
   changed();
 }
 
-void SetCollector::Update(const StoreOutcome& outcome) {
+void SetCollector::Update(const privatestore::StoreOutcome& outcome) {
   is_gathering_ = outcome.gathered.more;
   table_->Update(outcome, Now());
-  for (const SetPlace& place : outcome.partial) requester_.NotePartial(place);
+  for (const privatestore::SetPlace& place : outcome.partial) requester_.NotePartial(place);
   const bool has_news = !outcome.gathered.missing.empty() || !outcome.health;  // A failed job may have noted sets.
   if (has_news) rounds_->NoteMissing();
   if ((has_news || !outcome.listed_missing.empty()) && table_->may_ask() && rounds_->Start(Now())) LookLater();
@@ -116,10 +116,10 @@ void SetCollector::AskAgain() {
   look_ = environment_.executor.After(base::Duration::zero(), [this] { Look(); });
 }
 
-void SetCollector::Received(std::vector<ReceivedSet> sets,
+void SetCollector::Received(std::vector<privatestore::ReceivedSet> sets,
                             std::move_only_function<void(const std::vector<bool>&)> done) {
-  std::vector<SetPlace> places;
-  for (const ReceivedSet& set : sets) places.push_back(set.wanted.place);
+  std::vector<privatestore::SetPlace> places;
+  for (const privatestore::ReceivedSet& set : sets) places.push_back(set.wanted.place);
   parts_.writer.Complete(std::move(sets), [this, places = std::move(places),
                                            done = std::move(done)](const std::vector<bool>& right) mutable {
     if (right.empty() || std::ranges::count(right, true) > 0) rounds_->NoteProgress();  // Unchecked sets may be right.
@@ -131,8 +131,8 @@ void SetCollector::Received(std::vector<ReceivedSet> sets,
   });
 }
 
-void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked) {
-  asked_[CollectionOf(set.place)].insert(asked.begin(), asked.end());
+void SetCollector::NotFound(const privatestore::MissingSet& set, const std::vector<wire::PkiId>& asked) {
+  asked_[privatestore::CollectionOf(set.place)].insert(asked.begin(), asked.end());
   if (asked.empty()) rounds_->NoteAlone();
   if (table_->NeedsReached(set.place)) FindReached();
   const bool has_waited =
@@ -173,10 +173,10 @@ void SetCollector::Look() {
 }
 
 void SetCollector::ReadPage() {
-  const std::optional<SetPlace> unread = table_->NextUnread(Now());
+  const std::optional<privatestore::SetPlace> unread = table_->NextUnread(Now());
   const bool is_round =
       !unread && rounds_->IsDue(Now()) && table_->busy() + MissingTable::kPageSets <= limits_.max_wanted;
-  const std::shared_ptr<follower::JudgedState> chain = unread || is_round ? parts_.chain() : nullptr;
+  const std::shared_ptr<committer::StateView> chain = unread || is_round ? parts_.chain() : nullptr;
   if (chain == nullptr) return LookLater();
   const auto& loss = parts_.writer.health().loss();
   if (is_round && loss && table_->busy() == 0 && rounds_->IsInVain(environment_.executor.WallNow() - loss->since)) {
@@ -184,20 +184,20 @@ void SetCollector::ReadPage() {
   }
   look_ = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [store = CommittedReader(parts_.index, channel_), chain, is_round,
+      [store = privatestore::CommittedReader(parts_.index, channel_), chain, is_round,
        last = is_round ? rounds_->BeginPage(Now()) : unread] {
-        return is_round ? ListMissingSets(store, *chain, last, MissingTable::kPageSets)
-                        : ListLaterMissingSets(store, *chain, *last, MissingTable::kPageSets);
+        return is_round ? privatestore::ListMissingSets(store, *chain, last, MissingTable::kPageSets)
+                        : privatestore::ListLaterMissingSets(store, *chain, *last, MissingTable::kPageSets);
       },
-      [this, is_round, since = Now()](base::Result<std::vector<MissingSet>> sets) {
+      [this, is_round, since = Now()](base::Result<std::vector<privatestore::MissingSet>> sets) {
         list_durations_.Observe(Now() - since);
         if (is_round) return Listed(std::move(sets));
-        table_->Read(std::move(sets).value_or(std::vector<MissingSet>()), Now());
+        table_->Read(std::move(sets).value_or(std::vector<privatestore::MissingSet>()), Now());
         Look();
       });
 }
 
-void SetCollector::Listed(base::Result<std::vector<MissingSet>> sets) {
+void SetCollector::Listed(base::Result<std::vector<privatestore::MissingSet>> sets) {
   const bool is_empty = sets && sets->empty() && rounds_->IsDoneIfEmpty();
   const bool is_full = sets && sets->size() == MissingTable::kPageSets;
   if (is_full) rounds_->Continue(sets->back().place);

@@ -24,7 +24,7 @@ class MissingTable;
 class Rounds;
 
 // The peers that were asked in vain for the sets of each collection.
-using AskedPeers = std::map<CollectionName, std::set<wire::PkiId>>;
+using AskedPeers = std::map<privatestore::CollectionName, std::set<wire::PkiId>>;
 
 // Each event goes into the table, and Act carries out what follows from it. One executor.
 class SetCollector {
@@ -33,14 +33,14 @@ class SetCollector {
   struct Parts {
     channel::GossipService& gossip;
     base::KeyValueIndex& index;
-    SetWriter& writer;
-    follower::GetJudgedState chain;
+    privatestore::SetWriter& writer;
+    committer::GetStateView chain;
     base::Duration patience;        // See MissingTable.
     std::function<void()> changed;  // It runs when a wait ends without its data, and may destroy the collector.
-    std::shared_ptr<ReaderHeights> readers;
+    std::shared_ptr<privatestore::ReaderHeights> readers;
   };
   SetCollector(const base::Environment& environment, Parts parts, const std::string& channel,
-               const PrivateDataConfig& config, PrivateDataLimits limits);
+               const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits);
   ~SetCollector();
 
   const AskedPeers& asked() const { return asked_; }
@@ -53,20 +53,20 @@ class SetCollector {
  private:
   base::SteadyTime Now() const { return environment_.executor.Now(); }
   void Act();
-  void Update(const StoreOutcome& outcome);
-  void Received(std::vector<ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done);
-  void NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked);
+  void Update(const privatestore::StoreOutcome& outcome);
+  void Received(std::vector<privatestore::ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done);
+  void NotFound(const privatestore::MissingSet& set, const std::vector<wire::PkiId>& asked);
   void FindReached();
   void LookLater();
   void Look();
   void ReadPage();
-  void Listed(base::Result<std::vector<MissingSet>> sets);
+  void Listed(base::Result<std::vector<privatestore::MissingSet>> sets);
 
   base::Environment environment_;
   Parts parts_;
   std::string channel_;
-  PrivateDataConfig config_;
-  PrivateDataLimits limits_;
+  privatestore::PrivateDataConfig config_;
+  privatestore::PrivateDataLimits limits_;
   std::unique_ptr<MissingTable> table_;
   std::unique_ptr<Rounds> rounds_;
   base::Histogram& fetch_durations_;
@@ -76,7 +76,7 @@ class SetCollector {
   AskedPeers asked_;
   std::set<wire::PkiId> members_;  // These members of the channel were reachable at the last look.
   std::size_t reconciled_ = 0;     // So many sets of these blocks have come since the last log line.
-  std::optional<BlockRange> reconciled_blocks_;
+  std::optional<privatestore::BlockRange> reconciled_blocks_;
   bool is_gathering_ = false;  // The store has further blocks to look at.
   base::SteadyTime deadline_ = base::SteadyTime::max();
   base::Handle timer_;  // It runs at that deadline of the table.

@@ -24,7 +24,7 @@
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -51,8 +51,8 @@ Result<std::vector<std::string>> ListChannelsToBackUp(base::FileSystem& files, c
 bool IsLedgerNote(std::string_view name) {
   if (name == "bootstrappingSnapshot.info" || name == "__preResetHeight") return true;
   return name.starts_with("grapevine_") && !name.starts_with(ledger::kAsidePrefix) && !name.contains('.') &&
-         name != "grapevine_converting" && name != "grapevine_repairing" && name != follower::kTrustedBlocksNote &&
-         name != follower::kShownLimitNote;
+         name != "grapevine_converting" && name != "grapevine_repairing" && name != committer::kTrustedBlocksNote &&
+         name != committer::kShownLimitNote;
 }
 
 bool IsPeerNote(std::string_view name) {
@@ -84,8 +84,8 @@ Result<void> BackUpJoinSnapshot(BackupDraft& draft, const std::string& channel) 
                          draft.next().channels[channel].first_block >= kept.channels.at(channel).first_block;
     return is_lost ? draft.Lose("the snapshot of channel " + channel) : Result<void>();
   }
-  GRAPEVINE_ASSIGN(auto&& info, follower::ReadSnapshotInfo({.files = &draft.files(), .folder = folder}));
-  info.files.insert({{follower::kSignableFile, ""}, {follower::kAdditionalFile, ""}});
+  GRAPEVINE_ASSIGN(auto&& info, committer::ReadSnapshotInfo({.files = &draft.files(), .folder = folder}));
+  info.files.insert({{committer::kSignableFile, ""}, {committer::kAdditionalFile, ""}});
   for (const auto& [name, hash] : info.files) {
     GRAPEVINE_TRY(draft.Copy(path + "/" + name, folder + "/" + name, hash));
   }
@@ -185,7 +185,7 @@ Result<void> CheckBackupOrder(const BackupOrder& order) {
         "as root",
         order.data_folder, error.message());
   }
-  PosixFileSystem files;
+  runtime::PosixFileSystem files;
   const fs::path target = fs::weakly_canonical(fs::absolute(order.target, error), error);
   for (fs::path above = target; above.has_relative_path(); above = above.parent_path()) {
     for (const std::string& own : {order.shared_folder, order.data_folder, order.data_folder + "/ledgersData",
@@ -248,7 +248,7 @@ Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& fo
     if (!problems.empty() || channel.height == 0) continue;
     progress(LedgerPathOf(name), bytes);
     const std::string blocks = backup.Path(LedgerPathOf(name));
-    GRAPEVINE_ASSIGN(const auto& chain, follower::VerifyStoredChain(files, blocks, SnapshotFolderOf(blocks)));
+    GRAPEVINE_ASSIGN(const auto& chain, committer::VerifyStoredChain(files, blocks, SnapshotFolderOf(blocks)));
     if (chain.has_refused_update) {
       return Fail(ErrorCode::kDenied,
                   "channel {}: {}; the peer has stored this block, so keep the backup (docs/operate/recovery.md)", name,
@@ -267,4 +267,4 @@ Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& fo
               fmt::join(problems, "\n  "));
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

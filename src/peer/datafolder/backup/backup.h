@@ -10,7 +10,7 @@
 #include "base/files.h"
 #include "datafolder/backup/contents.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Is called often, with the file at hand and the number of bytes that have been copied or verified in all.
 using BackupProgress = std::function<void(const std::string& path, std::uint64_t bytes)>;
@@ -39,4 +39,4 @@ base::Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder
 base::Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& folder,
                                         const BackupProgress& progress);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

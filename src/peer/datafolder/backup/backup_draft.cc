@@ -6,7 +6,7 @@
 
 #include "ledger/sealed_files.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -151,4 +151,4 @@ Result<void> BackupDraft::Lose(const std::string& what, bool may_return) {
   return {};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

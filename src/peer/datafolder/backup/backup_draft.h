@@ -11,7 +11,7 @@
 #include "datafolder/backup/backup.h"
 #include "datafolder/backup/backup_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Each `path` is a key of BackupContents::files. What is written is durable at once. After an error the draft must be
 // given up. It borrows the arguments of its constructor.
@@ -61,4 +61,4 @@ base::Result<bool> IsAsListed(base::FileSystem& files, const std::string& path, 
 // Returns the paths in `contents` that begin with `prefix`, in order.
 std::vector<std::string> BackupPathsWith(const BackupContents& contents, const std::string& prefix);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

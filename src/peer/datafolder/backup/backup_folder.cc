@@ -11,7 +11,7 @@
 #include "os/remove_folder.h"
 #include "datafolder/takeover/shared_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -170,7 +170,7 @@ Result<void> BackupFolder::Settle() {
   GRAPEVINE_ASSIGN(const auto& next, ReadBackupList(files_, DraftPath(kBackupList)));
   auto done = next ? MoveDraft(*next) : CutGrownFiles();
   if (done) done = files_.SyncFolder(Path("grapevine"));
-  if (done) done = RemoveFolder(Path(kBackupDraft));
+  if (done) done = runtime::RemoveFolder(Path(kBackupDraft));
   if (done) done = files_.SyncFolder(Path("grapevine"));
   if (!done || contents_.peer.empty()) return done;  // No peer may start on what a failed first backup leaves.
   done = files_.Remove(Path(kUnsettledMark));
@@ -218,4 +218,4 @@ Result<void> BackupFolder::CutGrownFiles() {
   return {};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -9,7 +9,7 @@
 #include "base/files.h"
 #include "datafolder/backup/contents.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 inline constexpr const char* kBackupList = "grapevine/backup";
 
@@ -58,4 +58,4 @@ class BackupFolder {
   std::unique_ptr<base::FolderLock> lock_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -11,7 +11,7 @@
 #include "ledger/sealed_files.h"
 #include "ledger/sealed_format.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Fail;
@@ -101,8 +101,8 @@ class BlockBackup {
       return lost ? CopyTrust() : lost;
     }
     // The note vouches for the codes in the blocks beside it, so it is replaced only together with them.
-    const auto trust = follower::ReadNotedTrust(files_, source_ + "/" + follower::kTrustedBlocksNote);
-    const auto kept_trust = follower::ReadNotedTrust(files_, draft_.previous().Path(trust_path()));
+    const auto trust = committer::ReadNotedTrust(files_, source_ + "/" + committer::kTrustedBlocksNote);
+    const auto kept_trust = committer::ReadNotedTrust(files_, draft_.previous().Path(trust_path()));
     if (!trust || !kept_trust) return std::unexpected((trust ? kept_trust : trust).error());
     const std::vector<std::string> paths = BackupPathsWith(previous, path_ + "/blockfile_");
     if (place_.height != kept.first_block || (*trust && *trust != *kept_trust) ||
@@ -115,10 +115,10 @@ class BlockBackup {
     return draft_.Keep(trust_path()) ? Result<void>() : CopyTrust();
   }
 
-  std::string trust_path() const { return path_ + "/" + follower::kTrustedBlocksNote; }
+  std::string trust_path() const { return path_ + "/" + committer::kTrustedBlocksNote; }
 
   Result<void> CopyTrust() {
-    const std::string note = source_ + "/" + follower::kTrustedBlocksNote;
+    const std::string note = source_ + "/" + committer::kTrustedBlocksNote;
     GRAPEVINE_ASSIGN(const auto& exists, ledger::FileExists(files_, note));
     return exists ? draft_.Copy(trust_path(), note) : Result<void>();
   }
@@ -211,4 +211,4 @@ Result<void> BackUpBlocks(BackupDraft& draft, const std::string& channel, ChainP
   return BlockBackup(draft, channel).Run(std::move(end));
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

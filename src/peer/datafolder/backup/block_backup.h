@@ -7,7 +7,7 @@
 
 #include "datafolder/backup/backup_draft.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Returns the path of a channel's folder within a data folder.
 inline std::string LedgerPathOf(const std::string& channel) { return "ledgersData/chains/chains/" + channel; }
@@ -31,4 +31,4 @@ base::Result<void> AddBackupChannel(BackupDraft& draft, const std::string& chann
 // backup has are not copied again, so later damage in the peer's files does not reach them.
 base::Result<void> BackUpBlocks(BackupDraft& draft, const std::string& channel, ChainPlace end);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

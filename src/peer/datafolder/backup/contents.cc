@@ -5,7 +5,7 @@
 
 #include "crypto/hash.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace {
 
@@ -53,4 +53,4 @@ std::optional<BackupContents> DecodeBackupContents(base::ByteView text) {
   return contents;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

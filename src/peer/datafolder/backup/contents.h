@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct BackupContents {
   struct Channel {
@@ -34,4 +34,4 @@ std::string EncodeBackupContents(const BackupContents& contents);
 // Returns nothing if the text is damaged or has a later format, or if a path would lead out of the backup.
 std::optional<BackupContents> DecodeBackupContents(base::ByteView text);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -9,7 +9,7 @@
 #include "datafolder/backup/private_loss.h"
 #include "datafolder/backup/restore.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::Result;
 
@@ -17,16 +17,16 @@ namespace {
 
 constexpr const char* kPrivateStorePath = "grapevine/private_data/";
 
-Result<RocksDbCopy> CopyPrivateStore(BackupDraft& draft) {
+Result<runtime::RocksDbCopy> CopyPrivateStore(BackupDraft& draft) {
   GRAPEVINE_ASSIGN(auto&& checkpoint,
-                   TakeRocksDbCheckpoint(draft.files(), draft.order().data_folder + "/" + kPrivateStorePath));
+                   runtime::TakeRocksDbCheckpoint(draft.files(), draft.order().data_folder + "/" + kPrivateStorePath));
   std::map<std::string, std::string> paths;
   for (auto& [name, original] : checkpoint.files) {
     GRAPEVINE_TRY(draft.Put(kPrivateStorePath + name, *original.file, original.size, original.stamp));
     original.file.reset();  // The peer may have deleted it for a purge.
     paths[name] = draft.Find(kPrivateStorePath + name);
   }
-  auto copy = OpenRocksDbCopy(paths, checkpoint.synced);
+  auto copy = runtime::OpenRocksDbCopy(paths, checkpoint.synced);
   if (!copy) return copy;
   const auto& kept = draft.previous().contents().files;
   for (const auto& [name, place] : paths) {
@@ -35,18 +35,18 @@ Result<RocksDbCopy> CopyPrivateStore(BackupDraft& draft) {
     if (!copy->tables.contains(name)) {
       draft.next().files.erase(path);
     } else if (!kept.contains(path) || kept.at(path).hash != draft.next().files[path].hash) {
-      GRAPEVINE_TRY(CheckRocksDbTable(place));
+      GRAPEVINE_TRY(runtime::CheckRocksDbTable(place));
     }
   }
   return copy;
 }
 
-Result<RocksDbCopy> OpenStoreOfBackup(const BackupFolder& folder) {
+Result<runtime::RocksDbCopy> OpenStoreOfBackup(const BackupFolder& folder) {
   std::map<std::string, std::string> paths;
   for (const std::string& path : BackupPathsWith(folder.contents(), kPrivateStorePath)) {
     paths[path.substr(path.rfind('/') + 1)] = folder.Path(path);
   }
-  return OpenRocksDbCopy(paths, 0);
+  return runtime::OpenRocksDbCopy(paths, 0);
 }
 
 // Returns whether the peer's store has come from the backup's without damage or a replacement. What it lacks then, the
@@ -100,10 +100,10 @@ struct PrivateStoreClaim {
 
 // Also warns of missing sets.
 Result<PrivateStoreClaim> ReadStoreClaim(base::KeyValueIndex& index, const std::string& channel, BackupReport& report) {
-  privatedata::CommittedStore store(index, channel);
+  privatestore::CommittedStore store(index, channel);
   GRAPEVINE_TRY(store.Load());
   GRAPEVINE_ASSIGN(const auto& damage, store.DamageMark());
-  const privatedata::GatherProgress progress = store.progress().value_or(privatedata::GatherProgress());
+  const privatestore::GatherProgress progress = store.progress().value_or(privatestore::GatherProgress());
   PrivateStoreClaim claim{.gathered = progress.next};
   // The restored ledger must have the marked block, which is ahead of the others in the middle of a job.
   if (!progress.marked_hash.empty()) claim.gathered = std::max(claim.gathered, progress.marked_block + 1);
@@ -120,7 +120,7 @@ Result<PrivateStoreClaim> ReadStoreClaim(base::KeyValueIndex& index, const std::
   return claim;
 }
 
-Result<void> CheckPrivateChannel(BackupDraft& draft, const std::string& channel, const Result<RocksDbCopy>& previous,
+Result<void> CheckPrivateChannel(BackupDraft& draft, const std::string& channel, const Result<runtime::RocksDbCopy>& previous,
                                  base::KeyValueIndex& now) {
   GRAPEVINE_ASSIGN(const auto& claim, ReadStoreClaim(now, channel, draft.report()));
   draft.next().channels[channel].gathered = claim.gathered;
@@ -170,4 +170,4 @@ Result<void> InspectPrivateBackup(const BackupFolder& folder, BackupReport& repo
   return {};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -13,7 +13,7 @@
 #include "privatestore/store/value_entries.h"
 #include "state/state_keys.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
@@ -21,16 +21,16 @@ using base::Result;
 namespace {
 
 // The keys of these kinds begin with a place, and their values are sets.
-constexpr char kPlacedSetKinds[] = {privatedata::kHeldKind, privatedata::kImportedKind, privatedata::kEarlierSetKind};
+constexpr char kPlacedSetKinds[] = {privatestore::kHeldKind, privatestore::kImportedKind, privatestore::kEarlierSetKind};
 constexpr std::size_t kMaxSoughtUncommittedSets = 200'000;
 constexpr std::size_t kComparedMissingSets = 1000;
 
 // Returns the hash of each key that a set names, and again with its value unless only its metadata is written.
 std::set<std::pair<std::string, std::optional<ByteView>>> ComparedWritesOf(ByteView rwset) {
   std::set<std::pair<std::string, std::optional<ByteView>>> writes;
-  const std::string named = privatedata::NamedKeyHashes(rwset);
-  for (const ByteView hash : privatedata::SplitHashes(named)) writes.emplace(hash, std::nullopt);
-  for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(rwset)) {
+  const std::string named = privatestore::NamedKeyHashes(rwset);
+  for (const ByteView hash : privatestore::SplitHashes(named)) writes.emplace(hash, std::nullopt);
+  for (const privatestore::WrittenValue& write : privatestore::WrittenValuesOf(rwset)) {
     writes.emplace(crypto::Sha256(write.key).ToString(), write.value);
   }
   return writes;
@@ -53,7 +53,7 @@ class PrivateComparison {
   }
 
  private:
-  using SetPlace = privatedata::SetPlace;
+  using SetPlace = privatestore::SetPlace;
 
   // Visits the channel's records whose keys begin with `start`, until there is an error or a loss.
   Result<void> Walk(const base::KeyValueIndex& index, const std::string& start,
@@ -71,7 +71,7 @@ class PrivateComparison {
   Result<void> ReadProgress() {
     GRAPEVINE_TRY(store_.Load());
     GRAPEVINE_ASSIGN(const auto& damage, store_.DamageMark());
-    progress_ = store_.progress().value_or(privatedata::GatherProgress());
+    progress_ = store_.progress().value_or(privatestore::GatherProgress());
     if (progress_.is_searching() || damage != progress_.damage) progress_.next = 0;
     return {};
   }
@@ -79,9 +79,9 @@ class PrivateComparison {
   // A collection's blockToLive never changes, so only sets with renewed values stay longer than its other sets.
   Result<void> ReadExpiry() {
     const auto for_each_end = [this](const std::function<void(const SetPlace&, std::uint64_t)>& visit) {
-      return Walk(before_, {privatedata::kExpiryKind}, [&](ByteView key, ByteView) {
+      return Walk(before_, {privatestore::kExpiryKind}, [&](ByteView key, ByteView) {
         const auto end = state::TakeNumber(key);
-        if (const auto place = privatedata::TakePlace(key); end && place) visit(*place, *end);
+        if (const auto place = privatestore::TakePlace(key); end && place) visit(*place, *end);
         return Result<void>();
       });
     };
@@ -102,13 +102,13 @@ class PrivateComparison {
   }
 
   Result<void> ComparePlaced(char kind, ByteView key, ByteView rwset) {
-    const auto place = privatedata::TakePlace(key);
+    const auto place = privatestore::TakePlace(key);
     if (!place) return base::Fail(base::ErrorCode::kCorrupt, "the key of a private set does not decode");
     GRAPEVINE_ASSIGN(const auto& held, store_.Read(*place));
     if (held == rwset) return {};
     auto gone = ComparedWritesOf(rwset);
     for (const char other : kPlacedSetKinds) {
-      auto walked = Walk(now_, other + privatedata::PlaceKey(*place), [&](ByteView, ByteView kept) {
+      auto walked = Walk(now_, other + privatestore::PlaceKey(*place), [&](ByteView, ByteView kept) {
         for (const auto& write : ComparedWritesOf(kept)) gone.erase(write);
         return Result<void>();
       });
@@ -117,7 +117,7 @@ class PrivateComparison {
     for (const auto& [key_hash, value] : gone) {
       GRAPEVINE_ASSIGN(const auto& is_purged, store_.WasPurged(*place, key_hash));
       if (is_purged) continue;
-      if (!HasExpired(*place)) return NoteGone(*place, kind == privatedata::kHeldKind);
+      if (!HasExpired(*place)) return NoteGone(*place, kind == privatestore::kHeldKind);
       GRAPEVINE_ASSIGN(const auto& is_doubtful,
                        value.value_or("").empty() ? Result<bool>(false) : MayBeRenewed(*place, key_hash));
       if (!is_doubtful) continue;
@@ -152,13 +152,13 @@ class PrivateComparison {
     if (!next) return false;
     GRAPEVINE_ASSIGN(const auto& rwset,
                      store_.Read({next->block, next->transaction, place.chaincode, place.collection}));
-    return std::ranges::count(privatedata::WrittenKeyHashes(rwset.value_or("")), key_hash) == 0;
+    return std::ranges::count(privatestore::WrittenKeyHashes(rwset.value_or("")), key_hash) == 0;
   }
 
   Result<void> CompareUncommitted() {
     std::set<std::string> hashes;
-    auto walked = Walk(before_, {privatedata::kContentKind}, [&](ByteView id, ByteView rwset) -> Result<void> {
-      GRAPEVINE_ASSIGN(const auto& kept, now_.Get(prefix_ + privatedata::kContentKind + std::string(id)));
+    auto walked = Walk(before_, {privatestore::kContentKind}, [&](ByteView id, ByteView rwset) -> Result<void> {
+      GRAPEVINE_ASSIGN(const auto& kept, now_.Get(prefix_ + privatestore::kContentKind + std::string(id)));
       if (!kept) hashes.insert(crypto::Sha256(rwset).ToString());
       return hashes.size() < kMaxSoughtUncommittedSets ? Result<void>() : SeekCommitted(std::exchange(hashes, {}));
     });
@@ -189,9 +189,9 @@ class PrivateComparison {
   base::KeyValueIndex& before_;
   base::KeyValueIndex& now_;
   const std::string prefix_;
-  privatedata::CommittedStore store_;  // It reads `now_`.
-  privatedata::GatherProgress progress_;
-  std::map<privatedata::CollectionName, std::uint64_t> lifetimes_;  // A set expires so many blocks after its own.
+  privatestore::CommittedStore store_;  // It reads `now_`.
+  privatestore::GatherProgress progress_;
+  std::map<privatestore::CollectionName, std::uint64_t> lifetimes_;  // A set expires so many blocks after its own.
   std::set<SetPlace> renewed_;                                      // These sets outlive that block.
   PrivateLoss loss_;
 };
@@ -202,4 +202,4 @@ Result<PrivateLoss> FindPrivateLoss(base::KeyValueIndex& before, base::KeyValueI
   return PrivateComparison(before, now, channel).Run();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

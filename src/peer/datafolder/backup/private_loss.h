@@ -8,11 +8,11 @@
 #include "base/files.h"
 #include "privatestore/sets/missing_set.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct PrivateLoss {
   // This is the first set that the peer should still have. The comparison ends there.
-  std::optional<privatedata::SetPlace> lost;
+  std::optional<privatestore::SetPlace> lost;
   // The peer misses that set or has not processed its block, so it may still fetch it.
   bool may_return = false;
   // So many sets are gone that were uncommitted or unproved, or that have expired but may have had a renewed value.
@@ -24,4 +24,4 @@ struct PrivateLoss {
 base::Result<PrivateLoss> FindPrivateLoss(base::KeyValueIndex& before, base::KeyValueIndex& now,
                                           const std::string& channel);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

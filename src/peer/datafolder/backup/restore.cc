@@ -14,7 +14,7 @@
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/shared_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -40,7 +40,7 @@ std::string FindTraceOfPeer(base::FileSystem& files, const std::string& data) {
   for (const std::string& name : files.List(states).value_or(std::vector<std::string>())) {
     if (IsChannelName(name)) return states + name;
   }
-  return IsTaken(OwnPartOf(data) + "/grapevine") ? OwnPartOf(data) : "";
+  return runtime::IsTaken(OwnPartOf(data) + "/grapevine") ? OwnPartOf(data) : "";
 }
 
 Result<RestoreState> ReadRestoreState(base::FileSystem& files, const std::string& data) {
@@ -68,14 +68,14 @@ Result<void> RestoreLedgers(base::FileSystem& files, const std::string& data, bo
     const auto numbers = ledger::ListPresentBlockFiles(files, folder);
     if (!IsChannelName(channel) || !numbers) continue;  // Opening the channel reports a folder that cannot be read.
     // Applications have seen later blocks, so they get no answer from this ledger before the chain's end.
-    auto done = is_pending ? ledger::WriteFileOnce(files, folder, follower::kNewLedgerNote, follower::kRestoredLedger)
+    auto done = is_pending ? ledger::WriteFileOnce(files, folder, committer::kNewLedgerNote, committer::kRestoredLedger)
                            : Result<void>();
     if (!done) return done;
     if (numbers->empty()) continue;
     // Other generations of a backup may be hard links to its files, and a peer appends to the last block file.
     const std::string last = ledger::BlockFilePath(folder, numbers->back());
     if (std::error_code error; fs::hard_link_count(last, error) == 1 || error) continue;
-    done = CopyFile(files, last, last);
+    done = runtime::CopyFile(files, last, last);
     if (done) done = files.SyncFolder(folder);
     if (!done) return done;
   }
@@ -134,4 +134,4 @@ Result<void> RestoreBackup(base::FileSystem& files, const std::string& data_fold
   return done ? files.SyncFolder(data_folder + "/grapevine") : done;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -8,7 +8,7 @@
 #include "datafolder/backup/contents.h"
 #include "datafolder/data_folder_check.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Each restore writes this file of the folder "grapevine" anew. It begins with the backup's BackupIdOf.
 inline constexpr const char* kRestoredNote = "restored";
@@ -24,4 +24,4 @@ base::Result<void> RefuseMixedBackup(base::FileSystem& files, const std::string&
 // Leaves any folder but a backup alone, and can be repeated after a crash. The caller holds the folder's lock.
 base::Result<void> RestoreBackup(base::FileSystem& files, const std::string& data_folder);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -24,7 +24,7 @@
 #include "datafolder/takeover/fabric_snapshots.h"
 #include "datafolder/takeover/import_step.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Fail;
@@ -106,7 +106,7 @@ class ChannelCopier {
     if (height_ == 0) return Fail(ErrorCode::kCorrupt, "'{}' has no complete block", source_);
     const std::string reset = source_ + "/" + kFabricResetNote;
     GRAPEVINE_ASSIGN(const auto& is_reset, ledger::FileExists(files_, reset));
-    auto done = is_reset ? CopyFile(files_, reset, folder_ + "/" + kFabricResetNote)
+    auto done = is_reset ? runtime::CopyFile(files_, reset, folder_ + "/" + kFabricResetNote)
                          : RemoveNote(files_, folder_, kFabricResetNote);
     if (done) done = files_.SyncFolder(folder_);
     if (!done) return std::unexpected(done.error());
@@ -140,7 +140,7 @@ class ChannelCopier {
     const bool is_whole = size.value_or(0) >= own.offset;
     if (digest == at_.digest && is_whole) {
       GRAPEVINE_ASSIGN(const auto& trusted,
-                       ReadPart(files_, folder_ + "/" + follower::kTrustedBlocksNote, 0, kMaxCopyNoteBytes));
+                       ReadPart(files_, folder_ + "/" + committer::kTrustedBlocksNote, 0, kMaxCopyNoteBytes));
       is_trust_withdrawn_ = at_.end != at_.begin && !trusted;
       return true;
     }
@@ -164,7 +164,7 @@ class ChannelCopier {
   Result<void> MakeFolder() {
     auto done = to_.BeginImport(channel_);
     if (done) done = to_.ImportState(channel_).Remove();
-    return done ? privatedata::ImportedSets(to_.private_data(), channel_).Clear() : done;
+    return done ? privatestore::ImportedSets(to_.private_data(), channel_).Clear() : done;
   }
 
   Result<std::string> BeginWithSnapshot() {
@@ -172,7 +172,7 @@ class ChannelCopier {
     if (is_dismissed) return "it begins with a snapshot, and was dismissed with `grapevine channel leave`";
     const auto snapshot = FindFabricSnapshot(files_, from_, channel_, control_.snapshots_folder);
     if (!snapshot) return snapshot.error().message;
-    const follower::SnapshotInfo& info = snapshot->info;
+    const committer::SnapshotInfo& info = snapshot->info;
     at_ = {.begin = snapshot->next, .end = snapshot->next, .record_bytes = snapshot->record_bytes, .digest = {}};
     ledger::ChainStart start{info.last_block + 1, info.last_block_hash};
     // The earlier blocks cannot be validated here, so they are kept only with a Fabric peer's validation codes.
@@ -185,11 +185,11 @@ class ChannelCopier {
     if (done) done = MakeFolder();
     if (done) done = files_.MakeFolder(SnapshotFolderOf(folder_));
     if (done) {
-      done = follower::CopySnapshot({.files = &files_, .folder = snapshot->folder}, info, files_,
+      done = committer::CopySnapshot({.files = &files_, .folder = snapshot->folder}, info, files_,
                                     SnapshotFolderOf(folder_), control_.stop);
     }
     if (!done && (done.error().code == ErrorCode::kCorrupt || done.error().code == ErrorCode::kNotFound)) {
-      GRAPEVINE_TRY(RemoveFolder(folder_));
+      GRAPEVINE_TRY(runtime::RemoveFolder(folder_));
       return "its snapshot is damaged: remove it, and have the Fabric peer make another: " + done.error().message;
     }
     if (done) done = ledger::WriteChainStart(files_, folder_, start);
@@ -239,7 +239,7 @@ class ChannelCopier {
   Result<void> CopyRest(RecordLocation from) {
     const std::string source = ledger::BlockFilePath(source_, from.file);
     const RecordLocation own = at_.InCopy(from);
-    if (from.offset == 0) return CopyFile(files_, source, ledger::BlockFilePath(folder_, own.file));
+    if (from.offset == 0) return runtime::CopyFile(files_, source, ledger::BlockFilePath(folder_, own.file));
     GRAPEVINE_ASSIGN(const auto& original, files_.OpenForRead(source));
     GRAPEVINE_ASSIGN(const auto& copy, files_.OpenForAppend(ledger::BlockFilePath(folder_, own.file)));
     GRAPEVINE_TRY(copy->Truncate(own.offset));
@@ -295,8 +295,8 @@ class ChannelCopier {
     GRAPEVINE_ASSIGN(const auto& is_unvalidated, ledger::FileExists(files_, source_ + "/" + ledger::kUnvalidatedMark));
     if (is_trust_withdrawn_ || is_unvalidated) return WritePosition();
     // The position comes last, so that a crash does not look like a removal of this file.
-    const auto written = ledger::WriteFileOnce(files_, folder_, follower::kTrustedBlocksNote,
-                                               follower::DescribeTrustedBlocks(last.block));
+    const auto written = ledger::WriteFileOnce(files_, folder_, committer::kTrustedBlocksNote,
+                                               committer::DescribeTrustedBlocks(last.block));
     return written ? WritePosition() : written;
   }
 
@@ -332,18 +332,18 @@ Result<void> DiscardChannelCopy(base::FileSystem& files, DataFolder& to, const s
   const auto names = files.List(folder);
   if (!names) return names.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(names.error());
   GRAPEVINE_ASSIGN(const auto& has_ledger, to.LedgerExists(channel));
-  if (has_ledger) return RemoveFolder(folder);
+  if (has_ledger) return runtime::RemoveFolder(folder);
   GRAPEVINE_ASSIGN(const auto& prepared, ReadPart(files, folder + "/" + kPreparedNote, 0, kMaxCopyNoteBytes));
   auto done = RemoveNote(files, folder, kCopyPositionNote);
   for (const std::string& name : *names) {
     if (done && name.starts_with("blockfile_")) done = files.Remove(folder + "/" + name);
   }
-  if (done) done = RemoveFolder(SnapshotFolderOf(folder));
+  if (done) done = runtime::RemoveFolder(SnapshotFolderOf(folder));
   if (done && prepared) done = to.ImportState(channel).Remove();
   if (done && prepared && *prepared != kForeignPrivateData) done = to.RemovePrivateData(channel);
-  if (done) done = privatedata::ImportedSets(to.private_data(), channel).Clear();
+  if (done) done = privatestore::ImportedSets(to.private_data(), channel).Clear();
   if (done) done = to.ForgetIndex(channel);
-  return done ? RemoveFolder(folder) : done;
+  return done ? runtime::RemoveFolder(folder) : done;
 }
 
 Result<void> DiscardOtherCopies(base::FileSystem& files, DataFolder& to, const std::set<std::string>& kept) {
@@ -373,4 +373,4 @@ std::uint64_t BlockBytesToCopy(base::FileSystem& files, const std::string& from,
   return bytes - std::min(bytes, end.offset);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

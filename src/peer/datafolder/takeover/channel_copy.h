@@ -14,7 +14,7 @@
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/fabric_import.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct CopiedChannel {
   std::uint64_t height = 0;
@@ -44,4 +44,4 @@ bool HasChannelCopy(base::FileSystem& files, const std::string& to, const std::s
 std::uint64_t BlockBytesToCopy(base::FileSystem& files, const std::string& from, const std::string& to,
                                const std::string& channel);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -19,11 +19,11 @@
 #include "datafolder/takeover/fabric_removal.h"
 #include "datafolder/takeover/mirror_batch.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
-using privatedata::CollectionName;
+using privatestore::CollectionName;
 
 namespace {
 
@@ -62,7 +62,7 @@ struct FabricEraser::Channel {
   std::uint64_t purges_from = 0;  // The purges of earlier blocks have been planned.
   std::uint64_t purge_count = 0;  // So many purges had been counted then.
   std::map<CollectionName, FabricExpiry> expiries;
-  std::set<privatedata::SetPlace> spared;
+  std::set<privatestore::SetPlace> spared;
   std::uint64_t removed_values = 0;       // This counts the present round.
   std::optional<bool> lacks_live_values;  // It is known only if the Fabric peer has used CouchDB.
   std::string damage;                     // The node's store had this base::kDamageMark then.
@@ -72,7 +72,7 @@ struct FabricEraser::Channel {
 class FabricEraser::Round {
  public:
   Round(FabricEraser& eraser, Channel& channel, ErasureSource& source, const ErasureTarget& target,
-        const follower::JudgedState& state)
+        const committer::StateView& state)
       : eraser_(eraser), channel_(channel), source_(source), target_(target), state_(state) {}
 
   Result<ErasureOutcome> Run() {
@@ -98,9 +98,9 @@ class FabricEraser::Round {
  private:
   // Finds the collections that can have removed values. A snapshot does not tell which ones had purges.
   Result<void> FindCollections() {
-    GRAPEVINE_ASSIGN(auto&& names, privatedata::ListCollections(state_, source_.organization));
+    GRAPEVINE_ASSIGN(auto&& names, privatestore::ListCollections(state_, source_.organization));
     for (const auto& [name, use] : source_.uses) names.push_back(name);
-    privatedata::RightsFinder finder(*source_.chain);
+    privatestore::RightsFinder finder(*source_.chain);
     for (const CollectionName& name : names) {
       auto rights = finder.Find(name, height_);
       if (!rights) return std::unexpected(rights.error());
@@ -115,7 +115,7 @@ class FabricEraser::Round {
   Result<bool> IsReady() {
     GRAPEVINE_ASSIGN(progress_, own_.ReadProgress());
     if (height_ < target_.height || progress_.is_comparing || progress_.is_searching()) return false;
-    GRAPEVINE_ASSIGN(const auto& waiting, privatedata::ImportedSets(source_.store, name_).FindBlock(0));
+    GRAPEVINE_ASSIGN(const auto& waiting, privatestore::ImportedSets(source_.store, name_).FindBlock(0));
     return waiting.value_or(height_) >= height_;
   }
 
@@ -170,10 +170,10 @@ class FabricEraser::Round {
       PlanAll();
       return {};
     }
-    for (std::optional<privatedata::KeyPurge> last;;) {
+    for (std::optional<privatestore::KeyPurge> last;;) {
       GRAPEVINE_ASSIGN(const auto& purges, own_.ListPurges(last, kListedPurgesAtOnce));
       if (purges.empty()) return {};
-      for (const privatedata::KeyPurge& purge : purges) {
+      for (const privatestore::KeyPurge& purge : purges) {
         if (purge.place.block < channel_.purges_from) continue;
         GRAPEVINE_TRY(PlanPurge(purge));
       }
@@ -182,8 +182,8 @@ class FabricEraser::Round {
   }
 
   // The index has the key's sets and its name. A value that has outlived its sets is found only by its hash.
-  Result<void> PlanPurge(const privatedata::KeyPurge& purge) {
-    const CollectionName collection = privatedata::CollectionOf(purge.place);
+  Result<void> PlanPurge(const privatestore::KeyPurge& purge) {
+    const CollectionName collection = privatestore::CollectionOf(purge.place);
     const std::string prefix = FabricKeyIndexPrefix(name_, collection) + purge.key_hash;
     bool has_set = false;
     auto scanned = eraser_.sets_->Scan(prefix, [&](ByteView entry, ByteView name) {
@@ -202,13 +202,13 @@ class FabricEraser::Round {
     return {};
   }
 
-  void PlanSet(const privatedata::SetPlace& place) {
+  void PlanSet(const privatestore::SetPlace& place) {
     const std::string key = FabricSetKey(name_, place);
     channel_.Examine(kFabricSets, key, key + '\0');
   }
 
   void PlanExpiry() {
-    for (const privatedata::SetPlace& place : std::exchange(channel_.spared, {})) PlanSet(place);
+    for (const privatestore::SetPlace& place : std::exchange(channel_.spared, {})) PlanSet(place);
     channel_.lacks_live_values.reset();
     for (auto& [collection, expiry] : channel_.expiries) {
       const auto rights = collections_.find(collection);
@@ -223,7 +223,7 @@ class FabricEraser::Round {
     }
   }
 
-  LevelDbIndex& DatabaseOf(FabricStore store) const { return store == kFabricSets ? *eraser_.sets_ : *eraser_.state_; }
+  runtime::LevelDbIndex& DatabaseOf(FabricStore store) const { return store == kFabricSets ? *eraser_.sets_ : *eraser_.state_; }
 
   Result<void> Work() {
     GRAPEVINE_TRY(eraser_.Open());
@@ -283,7 +283,7 @@ class FabricEraser::Round {
     channel_.spared.insert(changes.spared.begin(), changes.spared.end());
     channel_.removed_values += changes.values;
     if (changes.withdrawn.empty()) return {};
-    const privatedata::SetPlace& first = changes.withdrawn.front();
+    const privatestore::SetPlace& first = changes.withdrawn.front();
     eraser_.log_.Warn(
         "channel {}: {} sets with removed values have left the Fabric peer's store as a whole, first of collection "
         "'{}' of chaincode '{}' in block {}. Unless its world state has their other keys, it takes them only from "
@@ -305,7 +305,7 @@ class FabricEraser::Round {
       outcome.expires_with = std::min(outcome.expires_with, expiry.expires_with);
     }
     if (!channel_.spared.empty()) {
-      const privatedata::SetPlace& first = *channel_.spared.begin();
+      const privatestore::SetPlace& first = *channel_.spared.begin();
       outcome.troubles.push_back(fmt::format(
           "the Fabric peer's files keep {} sets with purged or expired values, first of collection '{}' of chaincode "
           "'{}' in block {}, because they also have live values that this peer lacks: start a peer that has those, or "
@@ -323,12 +323,12 @@ class FabricEraser::Round {
 
   Result<void> CountLackingValues() {
     if (channel_.lacks_live_values && channel_.damage == progress_.damage) return {};
-    const privatedata::CommittedReader sets(source_.store, name_, std::make_shared<privatedata::ReaderHeights>());
+    const privatestore::CommittedReader sets(source_.store, name_, std::make_shared<privatestore::ReaderHeights>());
     sets.guard()->organization = source_.organization;
-    GRAPEVINE_ASSIGN(const auto& names, privatedata::ListCollections(state_, source_.organization));
+    GRAPEVINE_ASSIGN(const auto& names, privatestore::ListCollections(state_, source_.organization));
     bool lacks = false;
     for (const CollectionName& name : names) {
-      GRAPEVINE_ASSIGN(const auto& loss, privatedata::CountLoss(sets, state_, name, /*checks_unseen=*/true));
+      GRAPEVINE_ASSIGN(const auto& loss, privatestore::CountLoss(sets, state_, name, /*checks_unseen=*/true));
       // The values of the blocks that the store has yet to process are on their way.
       lacks = lacks || (loss.keys > 0 && loss.first_block < height_);
     }
@@ -357,13 +357,13 @@ class FabricEraser::Round {
   Channel& channel_;
   ErasureSource& source_;
   const ErasureTarget& target_;
-  const follower::JudgedState& state_;
+  const committer::StateView& state_;
   const std::string& name_ = source_.channel;
   // A world state that is being rebuilt cannot tell which values later blocks renew.
   const std::uint64_t height_ = std::min(source_.height, source_.chain->height());
-  const privatedata::CommittedStore own_{source_.store, name_};
-  privatedata::GatherProgress progress_;
-  std::map<CollectionName, privatedata::CollectionRights> collections_;
+  const privatestore::CommittedStore own_{source_.store, name_};
+  privatestore::GatherProgress progress_;
+  std::map<CollectionName, privatestore::CollectionRights> collections_;
 };
 
 FabricEraser::FabricEraser(base::FileSystem& files, std::string folder, std::string own_folder, base::Logger log)
@@ -394,14 +394,14 @@ std::string FabricEraser::Openings() const {
 Result<void> FabricEraser::Open() {
   if (sets_ != nullptr) return {};
   if (!std::exchange(has_read_note_, true)) {
-    const std::string note = ReadFile(own_folder_ + "/" + kCleanChannelsNote, "the note of an erasure").value_or("");
+    const std::string note = runtime::ReadFile(own_folder_ + "/" + kCleanChannelsNote, "the note of an erasure").value_or("");
     const std::string openings = Openings();
     std::istringstream names(note.starts_with(openings) ? note.substr(openings.size()) : "");
     for (std::string name; names >> name;) clean_.insert(name);
   }
-  GRAPEVINE_ASSIGN(auto&& sets, LevelDbIndex::Open(folder_ + kFabricSetsPath, LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(auto&& sets, runtime::LevelDbIndex::Open(folder_ + kFabricSetsPath, runtime::LevelDbIndex::Damage::kAsFabric));
   if (MayHaveFabricDatabase(folder_ + kFabricStatePath)) {
-    GRAPEVINE_ASSIGN(state_, LevelDbIndex::Open(folder_ + kFabricStatePath, LevelDbIndex::Damage::kAsFabric));
+    GRAPEVINE_ASSIGN(state_, runtime::LevelDbIndex::Open(folder_ + kFabricStatePath, runtime::LevelDbIndex::Damage::kAsFabric));
   }
   sets_ = std::move(sets);
   return {};
@@ -420,4 +420,4 @@ void FabricEraser::Close() {
   static_cast<void>(ledger::WriteFileOnce(files_, own_folder_, kCleanChannelsNote, note));
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

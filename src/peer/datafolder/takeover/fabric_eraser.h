@@ -16,17 +16,20 @@
 #include "privatestore/store/committed_store.h"
 
 namespace grapevine::runtime {
-
 class LevelDbIndex;
+}
+
+namespace grapevine::datafolder {
+
 
 // What the node knows of a channel at one moment. It is made on the executor, for one worker job.
 struct ErasureSource {
   std::string channel;
   std::string organization;
   base::KeyValueIndex& store;  // This is the node's private store, which is only read.
-  std::unique_ptr<follower::JudgedState> chain;
+  std::unique_ptr<committer::StateView> chain;
   std::uint64_t height = 0;  // The store has processed the blocks below it.
-  privatedata::CollectionUses uses;
+  privatestore::CollectionUses uses;
   bool is_new = false;         // The channel was opened since the last step, so all records are examined.
   bool checks_expiry = false;  // Otherwise only purges begin a round.
 };
@@ -76,11 +79,11 @@ class FabricEraser {
   const std::string folder_;
   const std::string own_folder_;
   const base::Logger log_;
-  std::unique_ptr<LevelDbIndex> sets_;   // It is null while the stores are closed.
-  std::unique_ptr<LevelDbIndex> state_;  // It is also null if the Fabric peer has no world state in LevelDB.
+  std::unique_ptr<runtime::LevelDbIndex> sets_;   // It is null while the stores are closed.
+  std::unique_ptr<runtime::LevelDbIndex> state_;  // It is also null if the Fabric peer has no world state in LevelDB.
   bool has_read_note_ = false;
   std::set<std::string> clean_;  // The files have no deleted values of these channels, but for listed garbage.
   std::map<std::string, std::unique_ptr<Channel>> channels_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

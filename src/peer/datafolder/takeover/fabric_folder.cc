@@ -27,7 +27,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::ByteView;
@@ -61,7 +61,7 @@ std::uint64_t FirstNumberIn(ByteView message) {
 
 // Writes one value durably into a database, which is made if it is not there.
 Result<void> PutInto(const std::string& database, std::string key, std::string value) {
-  GRAPEVINE_ASSIGN(const auto& index, LevelDbIndex::Open(database, LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(const auto& index, runtime::LevelDbIndex::Open(database, runtime::LevelDbIndex::Damage::kAsFabric));
   base::IndexBatch batch;
   batch.Put(std::move(key), std::move(value));
   return index->Write(batch, true);
@@ -212,11 +212,11 @@ Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::s
     auto copied = CopyDatabase(from, to);
     if (ManifestsOf(files_, from) == before) {
       if (!copied) return std::unexpected(copied.error());
-      auto copy = LevelDbIndex::Open(to, LevelDbIndex::Damage::kAsFabric);
+      auto copy = runtime::LevelDbIndex::Open(to, runtime::LevelDbIndex::Damage::kAsFabric);
       if (!copy) return base::Wrap(copy.error(), "a copy of '{}' does not open", from);
       return std::move(*copy);
     }
-    GRAPEVINE_TRY(RemoveFolder(to));
+    GRAPEVINE_TRY(runtime::RemoveFolder(to));
   }
   return Fail(ErrorCode::kUnavailable, "'{}' changes too fast to be read: try again under less load", from);
 }
@@ -230,7 +230,7 @@ Result<void> FabricFolder::CopyDatabase(const std::string& from, const std::stri
     std::error_code error;
     if (is_table) fs::create_symlink(fs::absolute(from + "/" + file, error), to + "/" + file, error);
     if (is_table && !error) continue;
-    GRAPEVINE_TRY(CopyFile(files_, from + "/" + file, to + "/" + file));
+    GRAPEVINE_TRY(runtime::CopyFile(files_, from + "/" + file, to + "/" + file));
   }
   return {};
 }
@@ -276,7 +276,7 @@ Result<void> FabricFolder::ForEachUncommittedSet(const std::string& channel, con
 Result<void> FabricFolder::ForEachMirroredSet(const std::string& channel, const VisitPushedSet& visit) const {
   if (uncommitted_ == nullptr) return {};
   const std::string prefix = MirrorKey(channel, MirrorRecord::kPending);
-  return privatedata::WalkKeys(*uncommitted_, prefix, [&](ByteView id) -> Result<void> {
+  return privatestore::WalkKeys(*uncommitted_, prefix, [&](ByteView id) -> Result<void> {
     GRAPEVINE_ASSIGN(const auto& record, uncommitted_->Get(prefix + std::string(id)));
     const auto entry = TransientEntry::Decode(record.value_or(""));
     if (!entry) return {};
@@ -309,12 +309,12 @@ Result<void> FabricFolder::ForEachPrivateSet(const std::string& channel,
 }
 
 Result<std::optional<std::string>> FabricFolder::FindPrivateSet(const std::string& channel,
-                                                                const privatedata::SetPlace& place) const {
+                                                                const privatestore::SetPlace& place) const {
   const std::string key = FabricSetKey(channel, place);
   auto value = private_data_->Get(key);
   if (value && !*value && uncommitted_ != nullptr) {
     const ReadMirroredBlock no_blocks;
-    return MirrorBatch(*uncommitted_, channel, no_blocks).Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
+    return MirrorBatch(*uncommitted_, channel, no_blocks).Read(MirrorRecord::kCommitted, privatestore::PlaceKey(place));
   }
   if (!value || !*value) return value;
   const auto set = ParseFabricSet(channel, key, **value);
@@ -344,7 +344,7 @@ Result<std::vector<std::string>> FabricFolder::CopyPackages(const std::string& t
   for (const std::string& name : *names) {
     std::error_code error;
     if (!name.ends_with(".tar.gz") || fs::exists(to + "/" + name, error)) continue;
-    GRAPEVINE_TRY(CopyFile(files_, from + "/" + name, to + "/" + name));
+    GRAPEVINE_TRY(runtime::CopyFile(files_, from + "/" + name, to + "/" + name));
     copied.push_back(name);
   }
   GRAPEVINE_TRY(files_.SyncFolder(to));
@@ -377,7 +377,7 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
 Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!fs::exists(folder + kLedgersPath, error) && !error) return false;
-  GRAPEVINE_ASSIGN(const auto& ledgers, LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(const auto& ledgers, runtime::LevelDbIndex::Open(folder + kLedgersPath, runtime::LevelDbIndex::Damage::kAsFabric));
   GRAPEVINE_ASSIGN(const auto& metadata, ledgers->Get(kLedgerKind + channel));
   if (!metadata || FirstNumberIn(*metadata) == kLedgerLeaving) return false;
   base::IndexBatch batch;
@@ -386,4 +386,4 @@ Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& chan
   return true;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

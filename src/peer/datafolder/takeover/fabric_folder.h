@@ -18,7 +18,7 @@
 #include "datafolder/takeover/fabric_private_format.h"
 #include "datafolder/takeover/fabric_transient_store.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct FabricLedger {
   std::string channel;
@@ -29,7 +29,7 @@ struct FabricLedger {
   // after a stop between the two writes of a commit.
   std::uint64_t private_height = 0;
   bool is_paused = false;
-  std::vector<privatedata::SetPlace> missing_sets{};  // The peer has a right to these sets, and lacks them.
+  std::vector<privatestore::SetPlace> missing_sets{};  // The peer has a right to these sets, and lacks them.
 };
 
 // Keeps the Fabric peer from starting while it lives. All calls block on the disk; one thread.
@@ -67,7 +67,7 @@ class FabricFolder {
   // Returns the serialised kvrwset.KVRWSet of one committed set; nothing if neither the private store nor the transient
   // store has it.
   base::Result<std::optional<std::string>> FindPrivateSet(const std::string& channel,
-                                                          const privatedata::SetPlace& place) const;
+                                                          const privatestore::SetPlace& place) const;
   // Returns the blocks of the pending snapshot requests. kNotFound if the peer has dropped its database of them.
   base::Result<std::set<std::uint64_t>> SnapshotRequests(const std::string& channel) const;
   // Visits the private sets of transactions that the peer has not committed.
@@ -117,4 +117,4 @@ base::Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& fo
 // Has the peer delete the channel when it starts, as after `peer node unjoin`. False: it does not have the channel.
 base::Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

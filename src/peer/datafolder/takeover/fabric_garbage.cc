@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace {
 
@@ -14,7 +14,7 @@ constexpr std::uint64_t kFabricSliceBytes = std::uint64_t{64} << 20;
 constexpr std::uint64_t kFabricGapBytes = std::uint64_t{8} << 20;
 
 // LevelDbIndex::Erase deletes the keys at both ends of its range, so they must not be in use.
-base::Result<std::string> UnusedKeyBehind(const LevelDbIndex& database, std::string key) {
+base::Result<std::string> UnusedKeyBehind(const runtime::LevelDbIndex& database, std::string key) {
   for (;;) {
     GRAPEVINE_ASSIGN(const auto& record, database.Get(key += '\xff'));
     if (!record) return key;
@@ -35,7 +35,7 @@ void FabricGarbage::Add(const std::string& first, const std::string& end) {
   known = std::max(known, end);
 }
 
-base::Result<void> FabricGarbage::EraseSlice(LevelDbIndex& database) {
+base::Result<void> FabricGarbage::EraseSlice(runtime::LevelDbIndex& database) {
   auto next = ranges_.begin();
   const std::string& first = next->first;
   std::string end = next->second;
@@ -52,4 +52,4 @@ base::Result<void> FabricGarbage::EraseSlice(LevelDbIndex& database) {
   return erased;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "database/leveldb_index.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // It has the ranges of keys of one database whose files must be rewritten. One thread at a time.
 class FabricGarbage {
@@ -20,10 +20,10 @@ class FabricGarbage {
 
   // Rewrites the first range, together with those that lie near it. It changes no record, and blocks on the disk.
   // Precondition: there is a range, and nothing else writes to the database.
-  base::Result<void> EraseSlice(LevelDbIndex& database);
+  base::Result<void> EraseSlice(runtime::LevelDbIndex& database);
 
  private:
   std::map<std::string, std::string> ranges_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

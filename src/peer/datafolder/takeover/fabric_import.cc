@@ -20,7 +20,7 @@
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Fail;
@@ -93,17 +93,17 @@ class Importer {
     GRAPEVINE_ASSIGN(const auto& note, (*file)->ReadAt(0, kMaxPreparedNoteBytes));
     if (note == "0" || note == kForeignPrivateData) return {};
     base::IndexBatch batch;
-    privatedata::ImportedSets(to_.private_data(), channel).SetPosition(0, batch);
+    privatestore::ImportedSets(to_.private_data(), channel).SetPosition(0, batch);
     GRAPEVINE_TRY(to_.private_data().Write(batch, true));
     return ledger::WriteFileOnce(files_, folder, kPreparedNote, "0");
   }
 
   // The progress of a private store may be that of an earlier ledger, unless a preparation of this one has made it.
   Result<void> ForgetEarlierProgress(const std::string& channel) {
-    const auto note = ReadFile(to_.ImportFolder(channel) + "/" + kPreparedNote, "the note of a preparation");
+    const auto note = runtime::ReadFile(to_.ImportFolder(channel) + "/" + kPreparedNote, "the note of a preparation");
     if (note && *note != kForeignPrivateData) return {};
-    privatedata::CommittedStore store(to_.private_data(), channel);
-    return privatedata::RevisitBlocks(store, 0);
+    privatestore::CommittedStore store(to_.private_data(), channel);
+    return privatestore::RevisitBlocks(store, 0);
   }
 
   Result<void> AddChannel(const FabricLedger& ledger, ImportedLedger& imported) {
@@ -154,7 +154,7 @@ Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::stri
                                         const std::string& organization, const ImportControl& control) {
   if (organization.empty()) return Fail(ErrorCode::kInvalid, "peer.localMspId is not set: it says whose data this is");
   GRAPEVINE_ASSIGN(auto&& data, DataFolder::Open(files, to));
-  GRAPEVINE_ASSIGN(const auto& scratch, FolderDraft::Make(files, to + "/grapevine/import" + kDraftEnd));
+  GRAPEVINE_ASSIGN(const auto& scratch, runtime::FolderDraft::Make(files, to + "/grapevine/import" + runtime::kDraftEnd));
   GRAPEVINE_ASSIGN(const auto& folder, FabricFolder::Open(files, from, scratch->path()));
   GRAPEVINE_ASSIGN(const auto& ledgers, folder->Ledgers());
   FabricImport done;
@@ -178,4 +178,4 @@ Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::stri
   return done;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

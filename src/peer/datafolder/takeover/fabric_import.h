@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "privatestore/sets/missing_set.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct ImportedLedger {
   std::string channel;
@@ -27,7 +27,7 @@ struct ImportedLedger {
   // The Fabric peer's private store has committed the blocks below this height, which may exceed `height`.
   std::uint64_t private_height = 0;
   bool is_paused = false;                             // the Fabric peer has paused it
-  std::vector<privatedata::SetPlace> missing_sets{};  // The Fabric peer has a right to these sets, and lacks them.
+  std::vector<privatestore::SetPlace> missing_sets{};  // The Fabric peer has a right to these sets, and lacks them.
 };
 
 // Lets the caller follow and end an import that takes long. Both are used on the calling thread.
@@ -54,4 +54,4 @@ struct FabricImport {
 base::Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
                                               const std::string& organization, const ImportControl& control = {});
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

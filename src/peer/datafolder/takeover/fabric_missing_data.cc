@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 
@@ -17,11 +17,11 @@ constexpr std::size_t kFabricByteBits = 8;
 
 // A key has the block, the chaincode, a zero byte and the collection. The block is stored inverted and big-endian, with
 // the number of its leading 0xff bytes in their place.
-std::optional<privatedata::SetPlace> ParseMissingKey(ByteView key) {
+std::optional<privatestore::SetPlace> ParseMissingKey(ByteView key) {
   if (key.empty()) return std::nullopt;
   const std::size_t left_out = static_cast<std::uint8_t>(key.front());
   if (left_out > kFabricWordBytes || key.size() <= kFabricWordBytes - left_out) return std::nullopt;
-  privatedata::SetPlace place;
+  privatestore::SetPlace place;
   for (const char byte : key.substr(1, kFabricWordBytes - left_out)) {
     place.block = place.block << kFabricByteBits | static_cast<std::uint8_t>(~byte);
   }
@@ -45,7 +45,7 @@ std::size_t ByteOfTransaction(std::size_t transaction) {
   return (byte / kFabricWordBytes + 2) * kFabricWordBytes - 1 - byte % kFabricWordBytes;
 }
 
-void AddMissingTransactions(ByteView bitmap, privatedata::SetPlace place, std::vector<privatedata::SetPlace>& sets) {
+void AddMissingTransactions(ByteView bitmap, privatestore::SetPlace place, std::vector<privatestore::SetPlace>& sets) {
   const std::size_t words = bitmap.size() / kFabricWordBytes;
   for (std::size_t i = 0; i / kFabricByteBits / kFabricWordBytes + 1 < words; ++i) {
     const auto bits = static_cast<std::uint8_t>(bitmap[ByteOfTransaction(i)]);
@@ -57,9 +57,9 @@ void AddMissingTransactions(ByteView bitmap, privatedata::SetPlace place, std::v
 
 }  // namespace
 
-base::Result<std::vector<privatedata::SetPlace>> ReadMissingSets(const base::KeyValueIndex& private_store,
+base::Result<std::vector<privatestore::SetPlace>> ReadMissingSets(const base::KeyValueIndex& private_store,
                                                                  const std::string& channel) {
-  std::vector<privatedata::SetPlace> sets;
+  std::vector<privatestore::SetPlace> sets;
   for (const char kind : kFabricMissingKinds) {
     const std::string prefix = channel + '\0' + kind;
     const std::size_t limit = sets.size() + kMaxFabricMissingSets;
@@ -72,7 +72,7 @@ base::Result<std::vector<privatedata::SetPlace>> ReadMissingSets(const base::Key
   return sets;
 }
 
-std::string FabricMissingKey(const std::string& channel, const privatedata::SetPlace& place) {
+std::string FabricMissingKey(const std::string& channel, const privatestore::SetPlace& place) {
   const std::string block = EncodeFabricWord(~place.block);
   const std::size_t left_out = std::min(block.find_first_not_of('\xff'), block.size());
   return channel + '\0' + kFabricMissingKinds[0] + static_cast<char>(left_out) + block.substr(left_out) +
@@ -86,4 +86,4 @@ void AddMissingTransaction(std::uint64_t transaction, std::string& bitmap) {
   bitmap[byte] = static_cast<char>(static_cast<std::uint8_t>(bitmap[byte]) | 1U << (transaction % kFabricByteBits));
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

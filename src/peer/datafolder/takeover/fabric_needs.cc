@@ -15,7 +15,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/transaction.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 namespace {
 
 // Returns an empty string if the files begin after the newest configuration block.
@@ -69,7 +69,7 @@ base::Result<node::ChannelNeeds> ReadFabricNeeds(base::FileSystem& files, const 
   GRAPEVINE_ASSIGN(const auto& block, ReadNewestFabricConfig(files, paths));
   if (block.empty()) {
     GRAPEVINE_ASSIGN(const auto& snapshot, FindFabricSnapshot(files, from, channel, configuration.snapshots_folder));
-    auto config = follower::ReadSnapshotConfig({.files = &files, .folder = snapshot.folder}, channel);
+    auto config = committer::ReadSnapshotConfig({.files = &files, .folder = snapshot.folder}, channel);
     if (!config && config.error().code != base::ErrorCode::kInvalid) return std::unexpected(config.error());
     return node::ChannelNeeds{.config = std::move(config)};
   }
@@ -86,4 +86,4 @@ base::Result<node::ChannelNeeds> ReadFabricNeeds(base::FileSystem& files, const 
   return node::ReadChannelNeeds(lifecycles, std::move(*config), configuration.organization);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -8,7 +8,7 @@
 #include "config/configuration.h"
 #include "node/applications/channel_needs.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // `from` is the data folder of the Fabric peer, which may be running. The configuration is found in at most two block
 // files, or in a snapshot. `with_chaincodes` also reads all blocks, which must begin with the genesis block. It blocks
@@ -17,4 +17,4 @@ base::Result<node::ChannelNeeds> ReadFabricNeeds(base::FileSystem& files, const 
                                                  const std::string& from, const std::string& channel,
                                                  bool with_chaincodes);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

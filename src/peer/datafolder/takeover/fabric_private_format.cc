@@ -9,11 +9,11 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
-using privatedata::CollectionName;
+using privatestore::CollectionName;
 
 namespace {
 
@@ -59,7 +59,7 @@ std::optional<state::Version> TakeFabricVersion(ByteView& in) {
 
 std::string FabricSetsPrefix(const std::string& channel) { return channel + '\0' + kFabricSetKind; }
 
-std::string FabricSetKey(const std::string& channel, const privatedata::SetPlace& place) {
+std::string FabricSetKey(const std::string& channel, const privatestore::SetPlace& place) {
   return FabricSetsPrefix(channel) + EncodeFabricVersion({place.block, place.transaction}) + place.chaincode + '\0' +
          place.collection;
 }
@@ -153,4 +153,4 @@ Result<std::uint64_t> ReadFabricStateHeight(const base::KeyValueIndex& state, co
   return version->block + 1;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -8,13 +8,13 @@
 #include "privatestore/store/value_entries.h"
 #include "datafolder/takeover/fabric_missing_data.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
-using privatedata::CollectionName;
-using privatedata::CollectionOf;
-using privatedata::SetPlace;
+using privatestore::CollectionName;
+using privatestore::CollectionOf;
+using privatestore::SetPlace;
 
 // A snapshot does not tell which keys were purged before it, but the Fabric peer may know.
 Result<bool> FabricRemoval::IsPurged(const SetPlace& place, ByteView key_hash) const {
@@ -25,7 +25,7 @@ Result<bool> FabricRemoval::IsPurged(const SetPlace& place, ByteView key_hash) c
 }
 
 // Returns the key if it has this value now.
-Result<std::optional<follower::HashedKey>> FabricRemoval::FindLive(const CollectionName& collection, ByteView key_hash,
+Result<std::optional<committer::HashedKey>> FabricRemoval::FindLive(const CollectionName& collection, ByteView key_hash,
                                                                    ByteView value) const {
   auto key = state_.KeyOf(collection.first, collection.second, key_hash);
   if (key && *key && (*key)->value_hash != crypto::Sha256(value).view()) key->reset();
@@ -70,7 +70,7 @@ Result<void> FabricRemoval::ExamineSet(ByteView key, ByteView record) {
   const bool has_expired = HasPassed(end);
   if (!has_expired) NoteExpiry(CollectionOf(set->place), set->place.block, end);
   Verdict verdict;
-  for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(set->rwset)) {
+  for (const privatestore::WrittenValue& write : privatestore::WrittenValuesOf(set->rwset)) {
     std::string hash = crypto::Sha256(write.key).ToString();
     GRAPEVINE_ASSIGN(const auto& goes, has_expired ? true : IsPurged(set->place, hash));
     if (!goes) continue;
@@ -84,8 +84,8 @@ Result<void> FabricRemoval::ExamineSet(ByteView key, ByteView record) {
 
 Result<void> FabricRemoval::FindLiveValues(const FabricPrivateSet& set, Verdict& verdict) const {
   const CollectionName collection = CollectionOf(set.place);
-  privatedata::ValueFinder held(own_, collection);
-  for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(set.rwset)) {
+  privatestore::ValueFinder held(own_, collection);
+  for (const privatestore::WrittenValue& write : privatestore::WrittenValuesOf(set.rwset)) {
     const std::string hash = crypto::Sha256(write.key).ToString();
     GRAPEVINE_ASSIGN(const auto& live, FindLive(collection, hash, write.value));
     if (!live) continue;
@@ -106,8 +106,8 @@ Result<void> FabricRemoval::Remove(const FabricPrivateSet& set, const Verdict& v
   const bool is_applied = set.place.block < applied;
   if (!is_applied && verdict.removed_values == 0) return {};
   const auto is_removed = [&](ByteView hash) { return has_expired || verdict.removed.contains(hash); };
-  const std::string rest = privatedata::WithoutKeys(set.rwset, is_removed);
-  const bool stays = is_applied && privatedata::HasKeys(rest);
+  const std::string rest = privatestore::WithoutKeys(set.rwset, is_removed);
+  const bool stays = is_applied && privatestore::HasKeys(rest);
   if (!stays && verdict.has_only_copy) {
     changes_.spared.push_back(set.place);
     return {};
@@ -115,12 +115,12 @@ Result<void> FabricRemoval::Remove(const FabricPrivateSet& set, const Verdict& v
   const std::string& key = *changes_.set_keys.insert(FabricSetKey(channel_, set.place)).first;
   stays ? set_changes_.Put(key, EncodeFabricSet(set.place.collection, rest)) : set_changes_.Delete(key);
   changes_.values += verdict.removed_values;
-  for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(set.rwset)) {
+  for (const privatestore::WrittenValue& write : privatestore::WrittenValuesOf(set.rwset)) {
     if (stays && !is_removed(crypto::Sha256(write.key).view())) continue;
     GRAPEVINE_TRY(RemoveWrite(set.place, write.key, has_expired));
   }
   // The value of an expired set lives on in a CouchDB, as it does after the Fabric peer's own expiry.
-  const bool is_needed = has_expired ? verdict.has_live_value && !stores_.uses_couchdb : privatedata::HasKeys(rest);
+  const bool is_needed = has_expired ? verdict.has_live_value && !stores_.uses_couchdb : privatestore::HasKeys(rest);
   return is_needed && !is_applied ? MarkAsMissing(set.place) : Result<void>();
 }
 
@@ -164,4 +164,4 @@ Result<FabricChanges> FabricRemoval::Write() {
   return std::move(changes_);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

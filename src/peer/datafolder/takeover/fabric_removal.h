@@ -18,7 +18,7 @@
 #include "privatestore/store/committed_store.h"
 #include "datafolder/takeover/fabric_private_format.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // The stores of a Fabric peer that does not run.
 struct FabricStores {
@@ -44,11 +44,11 @@ struct FabricChanges {
   std::set<std::string> set_keys;
   std::set<std::string> state_keys;
   std::uint64_t values = 0;  // so many copies of values were removed
-  std::map<privatedata::CollectionName, FabricExpiry> expiries;
+  std::map<privatestore::CollectionName, FabricExpiry> expiries;
   // These sets went as a whole although they had other values, which the Fabric peer must now fetch.
-  std::vector<privatedata::SetPlace> withdrawn;
+  std::vector<privatestore::SetPlace> withdrawn;
   // These sets stayed because they have a live value that the node lacks.
-  std::vector<privatedata::SetPlace> spared;
+  std::vector<privatestore::SetPlace> spared;
 };
 
 // Examine records, and then call Write once. It borrows its arguments, and lives within one worker job. Calls block on
@@ -56,8 +56,8 @@ struct FabricChanges {
 class FabricRemoval {
  public:
   // `own` is the node's store, which has processed the blocks below `height`. `state` is a frozen view of `chain`.
-  FabricRemoval(FabricStores stores, const std::string& channel, const privatedata::CommittedStore& own,
-                follower::JudgedState& chain, const follower::JudgedState& state, std::uint64_t height)
+  FabricRemoval(FabricStores stores, const std::string& channel, const privatestore::CommittedStore& own,
+                committer::StateView& chain, const committer::StateView& state, std::uint64_t height)
       : stores_(stores), channel_(channel), own_(own), rights_(chain), state_(state), height_(height) {}
 
   // Takes a record of `pvtdataStore`, and ignores it unless it is a set.
@@ -76,22 +76,22 @@ class FabricRemoval {
     bool has_only_copy = false;  // The node lacks a live value.
   };
 
-  base::Result<bool> IsPurged(const privatedata::SetPlace& place, base::ByteView key_hash) const;
-  base::Result<std::optional<follower::HashedKey>> FindLive(const privatedata::CollectionName& collection,
+  base::Result<bool> IsPurged(const privatestore::SetPlace& place, base::ByteView key_hash) const;
+  base::Result<std::optional<committer::HashedKey>> FindLive(const privatestore::CollectionName& collection,
                                                             base::ByteView key_hash, base::ByteView value) const;
-  base::Result<std::uint64_t> FindEnd(const privatedata::CollectionName& collection, std::uint64_t block);
+  base::Result<std::uint64_t> FindEnd(const privatestore::CollectionName& collection, std::uint64_t block);
   bool HasPassed(std::uint64_t end) const { return end != 0 && end < height_; }
-  void NoteExpiry(const privatedata::CollectionName& collection, std::uint64_t first_block, std::uint64_t end);
+  void NoteExpiry(const privatestore::CollectionName& collection, std::uint64_t first_block, std::uint64_t end);
   base::Result<void> FindLiveValues(const FabricPrivateSet& set, Verdict& verdict) const;
   base::Result<void> Remove(const FabricPrivateSet& set, const Verdict& verdict, bool has_expired);
-  base::Result<void> RemoveWrite(const privatedata::SetPlace& place, base::ByteView key, bool has_expired);
-  base::Result<void> MarkAsMissing(const privatedata::SetPlace& place);
+  base::Result<void> RemoveWrite(const privatestore::SetPlace& place, base::ByteView key, bool has_expired);
+  base::Result<void> MarkAsMissing(const privatestore::SetPlace& place);
 
   const FabricStores stores_;
   const std::string& channel_;
-  const privatedata::CommittedStore& own_;
-  privatedata::RightsFinder rights_;
-  const follower::JudgedState& state_;
+  const privatestore::CommittedStore& own_;
+  privatestore::RightsFinder rights_;
+  const committer::StateView& state_;
   const std::uint64_t height_;
   base::IndexBatch set_changes_;
   std::set<std::string> removed_values_;        // These are keys of `stateLeveldb`.
@@ -99,4 +99,4 @@ class FabricRemoval {
   FabricChanges changes_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -13,7 +13,7 @@
 #include "datafolder/takeover/fabric_values_import.h"
 #include "datafolder/takeover/import_step.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::Result;
 
@@ -49,7 +49,7 @@ class SetImporter {
  private:
   Result<std::uint64_t> FirstWantedBlock() {
     GRAPEVINE_TRY(committed_.Load());
-    const auto progress = committed_.progress().value_or(privatedata::GatherProgress());
+    const auto progress = committed_.progress().value_or(privatestore::GatherProgress());
     GRAPEVINE_ASSIGN(auto&& position, imported_.Position());
     return std::max(position, progress.older < progress.older_end ? progress.older : progress.next);
   }
@@ -80,7 +80,7 @@ class SetImporter {
   // The Fabric peer may have received a set that the node lacks, at any time after its block.
   Result<void> ImportMissingBelow(std::uint64_t end) {
     ImportStep step(control_, ledger_.channel, "searching the Fabric peer's store for missing private data of block");
-    for (std::optional<privatedata::SetPlace> last;;) {
+    for (std::optional<privatestore::SetPlace> last;;) {
       GRAPEVINE_ASSIGN(const auto& missing, committed_.ListMissing(last, kImportGroupSets));
       if (missing.empty()) return {};
       GRAPEVINE_TRY(step.Reach(missing.front().first.block));
@@ -98,10 +98,10 @@ class SetImporter {
 
   Result<void> ImportUncommitted(const ForEachUncommitted& for_each) {
     ImportStep step(control_, ledger_.channel, "importing uncommitted private data, set");
-    privatedata::PrivateDataLimits limits;
+    privatestore::PrivateDataLimits limits;
     limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // the disk holds these sets already
-    privatedata::TransientStore pushed(store_, ledger_.channel, limits);
-    std::vector<privatedata::PushedSet> group;
+    privatestore::TransientStore pushed(store_, ledger_.channel, limits);
+    std::vector<privatestore::PushedSet> group;
     std::uint64_t number = 0;
     const auto write = [&]() -> Result<void> {
       bytes_ = 0;
@@ -112,7 +112,7 @@ class SetImporter {
       }
       return {};
     };
-    const auto add = [&](privatedata::PushedSet set) -> Result<void> {
+    const auto add = [&](privatestore::PushedSet set) -> Result<void> {
       GRAPEVINE_TRY(step.Reach(++number));
       set.height = std::max(ledger_.height, ledger_.private_height);
       bytes_ += set.size();
@@ -142,7 +142,7 @@ class SetImporter {
 
   bool IsFull(std::size_t sets) const { return bytes_ >= kImportGroupBytes || sets >= kImportGroupSets; }
 
-  void Add(const privatedata::SetPlace& place, base::ByteView rwset) {
+  void Add(const privatestore::SetPlace& place, base::ByteView rwset) {
     imported_.Add(place, rwset, batch_);
     bytes_ += rwset.size();
     ++count_;
@@ -157,8 +157,8 @@ class SetImporter {
   const FabricLedger& ledger_;
   base::KeyValueIndex& store_;
   const ImportControl& control_;
-  privatedata::CommittedStore committed_;
-  privatedata::ImportedSets imported_;
+  privatestore::CommittedStore committed_;
+  privatestore::ImportedSets imported_;
   base::IndexBatch batch_;
   std::size_t bytes_ = 0;  // the size of the sets that are not written yet
   std::uint64_t count_ = 0;
@@ -182,4 +182,4 @@ Result<std::uint64_t> ImportPrivateSetsAtJoin(const FabricFolder& from, const ba
   });
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

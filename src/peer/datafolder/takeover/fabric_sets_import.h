@@ -9,7 +9,7 @@
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_import.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Imports the committed sets of blocks that the node has not processed, those that it knows to be missing, and the sets
 // of uncommitted transactions. Returns how many were copied. It ends with ImportRenewedValues; until then it reads no
@@ -27,4 +27,4 @@ base::Result<std::uint64_t> ImportPrivateSetsAtJoin(const FabricFolder& from,
                                                     const FabricLedger& ledger, base::KeyValueIndex& store,
                                                     const ImportControl& control);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

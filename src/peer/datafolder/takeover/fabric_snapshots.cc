@@ -11,7 +11,7 @@
 #include "ledger/chain_start.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace {
 
@@ -58,7 +58,7 @@ base::Result<FabricSnapshot> FindFabricSnapshot(base::FileSystem& files, const s
     if (root.empty()) continue;
     folder = root + "/completed/" + channel;
     for (const std::string& name : files.List(folder).value_or(std::vector<std::string>())) {
-      auto info = follower::ReadSnapshotInfo({.files = &files, .folder = folder + "/" + name});
+      auto info = committer::ReadSnapshotInfo({.files = &files, .folder = folder + "/" + name});
       if (info && info->channel == channel) found.push_back({folder + "/" + name, std::move(*info), {}, 0});
     }
   }
@@ -73,4 +73,4 @@ base::Result<FabricSnapshot> FindFabricSnapshot(base::FileSystem& files, const s
                     folder, channel);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

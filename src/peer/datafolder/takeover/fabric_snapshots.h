@@ -11,11 +11,11 @@
 #include "ledger/block_index.h"
 #include "ledger/chain_start.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct FabricSnapshot {
   std::string folder;
-  follower::SnapshotInfo info;
+  committer::SnapshotInfo info;
   ledger::RecordLocation next;     // The block after the snapshot begins here in the Fabric peer's files.
   std::uint64_t record_bytes = 0;  // The snapshot's last block takes so many bytes before it; 0 if it is not there.
   ledger::RecordLocation first{};  // The Fabric peer's first block begins here.
@@ -31,4 +31,4 @@ bool BeginsWithSnapshot(base::FileSystem& files, const std::string& fabric_folde
 base::Result<FabricSnapshot> FindFabricSnapshot(base::FileSystem& files, const std::string& fabric_folder,
                                                 const std::string& channel, const std::string& snapshots_folder);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

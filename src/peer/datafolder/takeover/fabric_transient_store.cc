@@ -4,7 +4,7 @@
 #include "peer/transient_store.pb.h"
 #include "wire/decode.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
@@ -59,11 +59,11 @@ Result<std::vector<TransientEntry>> ListTransientEntries(const base::KeyValueInd
   return entries;
 }
 
-Result<std::vector<privatedata::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
+Result<std::vector<privatestore::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
                                                                const std::string& channel,
                                                                const TransientEntry& entry) {
   GRAPEVINE_ASSIGN(const auto& value, store.Get(TransientPrefix(channel, kTransientContent) + entry.Encode()));
-  std::vector<privatedata::PushedSet> sets;
+  std::vector<privatestore::PushedSet> sets;
   // Early releases of Fabric wrote no zero byte. A transaction of that time will never be committed.
   if (!value || !value->starts_with('\0')) return sets;
   const auto content = wire::Decode<transientstore::TxPvtReadWriteSetWithConfigInfo>(ByteView(*value).substr(1));
@@ -87,7 +87,7 @@ Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const std::st
   GRAPEVINE_ASSIGN(const auto& entries, ListTransientEntries(store, channel, kOwnTransientEntry));
   for (const TransientEntry& entry : entries) {
     GRAPEVINE_ASSIGN(const auto& sets, ReadTransientEntry(store, channel, entry));
-    for (const privatedata::PushedSet& set : sets) {
+    for (const privatestore::PushedSet& set : sets) {
       if (set.collection_configs.empty()) continue;
       GRAPEVINE_TRY(visit(set));
     }
@@ -96,7 +96,7 @@ Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const std::st
 }
 
 void PutTransientEntry(base::IndexBatch& batch, const std::string& channel, const TransientEntry& entry,
-                       const privatedata::PushedSet& set) {
+                       const privatestore::PushedSet& set) {
   transientstore::TxPvtReadWriteSetWithConfigInfo content;
   content.set_endorsed_at(entry.height);
   auto& chaincode = *content.mutable_pvt_rwset()->add_ns_pvt_rwset();
@@ -118,9 +118,9 @@ void DeleteTransientEntry(base::IndexBatch& batch, const std::string& channel, c
   batch.Delete(TransientHeightKey(channel, entry));
 }
 
-privatedata::KeyRange TransientContentKeys(const std::string& channel, ByteView tx_id_start) {
+privatestore::KeyRange TransientContentKeys(const std::string& channel, ByteView tx_id_start) {
   const std::string first = TransientPrefix(channel, kTransientContent) + std::string(tx_id_start);
   return {first, first + '\xff'};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "privatestore/store/transient_store.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // An entry holds private data of one transaction. The Fabric peer keeps it until it commits the transaction, or until
 // its ledger is far above the entry's height.
@@ -31,13 +31,13 @@ struct TransientEntry {
 // The names of all entries that Grapevine writes begin with this.
 inline constexpr base::ByteView kOwnTransientEntry = "grapevine-";
 
-using VisitPushedSet = std::function<base::Result<void>(const privatedata::PushedSet&)>;
+using VisitPushedSet = std::function<base::Result<void>(const privatestore::PushedSet&)>;
 
 // Returns the entries of a channel whose names do not begin with `except`. It reads no private data.
 base::Result<std::vector<TransientEntry>> ListTransientEntries(const base::KeyValueIndex& store,
                                                                const std::string& channel, base::ByteView except);
 // Returns the sets of an entry, or none if the entry is missing or does not decode.
-base::Result<std::vector<privatedata::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
+base::Result<std::vector<privatestore::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
                                                                      const std::string& channel,
                                                                      const TransientEntry& entry);
 // Visits a channel's sets that the Fabric peer has put there itself. An error of `visit` ends it.
@@ -45,11 +45,11 @@ base::Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const s
                                        const VisitPushedSet& visit);
 
 void PutTransientEntry(base::IndexBatch& batch, const std::string& channel, const TransientEntry& entry,
-                       const privatedata::PushedSet& set);
+                       const privatestore::PushedSet& set);
 void DeleteTransientEntry(base::IndexBatch& batch, const std::string& channel, const TransientEntry& entry);
 
 // Returns the keys that have the private data of all transactions whose ids begin with `tx_id_start`. Neither end of
 // the range is the key of an entry.
-privatedata::KeyRange TransientContentKeys(const std::string& channel, base::ByteView tx_id_start);
+privatestore::KeyRange TransientContentKeys(const std::string& channel, base::ByteView tx_id_start);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

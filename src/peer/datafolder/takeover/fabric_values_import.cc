@@ -17,12 +17,12 @@
 #include "validation/validation_code.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
-using privatedata::CollectionName;
-using privatedata::SetPlace;
+using privatestore::CollectionName;
+using privatestore::SetPlace;
 
 namespace {
 
@@ -68,21 +68,21 @@ class RenewedValueImporter {
       GRAPEVINE_ASSIGN(const auto& rwset, from_.FindPrivateSet(channel_, place));
       recent_place_ = place;
       recent_hashes_.clear();
-      for (const auto& write : privatedata::WrittenValuesOf(rwset ? ByteView(*rwset) : ByteView())) {
-        recent_hashes_.insert(privatedata::HashKeyAndValue(write.key, write.value));
+      for (const auto& write : privatestore::WrittenValuesOf(rwset ? ByteView(*rwset) : ByteView())) {
+        recent_hashes_.insert(privatestore::HashKeyAndValue(write.key, write.value));
       }
     }
     return recent_hashes_.contains(hashes);
   }
 
   Result<void> Compare(const FabricPrivateValue& value) {
-    const follower::HashedKey key{crypto::Sha256(value.key).ToString(), crypto::Sha256(value.value).ToString()};
+    const committer::HashedKey key{crypto::Sha256(value.key).ToString(), crypto::Sha256(value.value).ToString()};
     const SetPlace place = PlaceAtVersion(value.collection, value.version);
     auto is_settled = IsInFabricSet(place, key.key_hash + key.value_hash);
     if (is_settled && !*is_settled) is_settled = committed_.WasPurged(place, key.key_hash);
     if (!is_settled) return std::unexpected(is_settled.error());
     if (*is_settled) return {};
-    GRAPEVINE_ASSIGN(const auto& held, privatedata::ValueFinder(committed_, value.collection).Find(key, value.version));
+    GRAPEVINE_ASSIGN(const auto& held, privatestore::ValueFinder(committed_, value.collection).Find(key, value.version));
     if (held) return {};
     GRAPEVINE_ASSIGN(const auto& origin, FindInKeyIndex(value, key));
     GRAPEVINE_ASSIGN(const auto& is_imported,
@@ -94,7 +94,7 @@ class RenewedValueImporter {
 
   // Returns the last set of the Fabric peer that has the value, unless that has expired.
   Result<std::optional<state::Version>> FindInKeyIndex(const FabricPrivateValue& value,
-                                                       const follower::HashedKey& key) {
+                                                       const committer::HashedKey& key) {
     const std::string prefix = FabricKeyIndexPrefix(channel_, value.collection) + key.key_hash;
     std::vector<state::Version> versions;
     const auto scanned = from_.private_store().Scan(prefix, [&](ByteView entry, ByteView) {
@@ -140,7 +140,7 @@ class RenewedValueImporter {
       if (static_cast<validation::Code>(codes[i]) != validation::Code::kValid) continue;
       const state::Version version{block.header.number, i};
       const validation::Transaction transaction = validation::ParseTransaction(block.transactions[i]);
-      for (const privatedata::CommittedSet& set : privatedata::FindCommittedSets(transaction)) {
+      for (const privatestore::CommittedSet& set : privatestore::FindCommittedSets(transaction)) {
         const CollectionName collection(set.chaincode, set.collection);
         for (const state::KeyWrite* write : set.writes) {
           const auto found = lacking_.find({collection, std::string(write->key)});
@@ -175,16 +175,16 @@ class RenewedValueImporter {
 
   // Returns the set that is imported at this place, with the current values of these keys.
   Result<std::string> MakeSet(const SetPlace& place, const std::vector<ByteView>& keys) const {
-    const std::string prefix = FabricValuesPrefix(channel_, privatedata::CollectionOf(place));
+    const std::string prefix = FabricValuesPrefix(channel_, privatestore::CollectionOf(place));
     wire::FieldWriter rwset;
     for (const ByteView key : keys) {
       const std::string path = prefix + std::string(key);
       GRAPEVINE_ASSIGN(const auto& record, state_.Get(path));
       GRAPEVINE_ASSIGN(const auto& value, ParseFabricValue(channel_, path, record ? ByteView(*record) : ByteView()));
-      rwset.Element(privatedata::kWritesField, wire::FieldWriter().Bytes(1, key).Bytes(3, value.value).Take());
+      rwset.Element(privatestore::kWritesField, wire::FieldWriter().Bytes(1, key).Bytes(3, value.value).Take());
     }
     GRAPEVINE_ASSIGN(auto&& waiting, imported_.Read(place.block));
-    return privatedata::MergeSets(waiting[place], rwset.Take());
+    return privatestore::MergeSets(waiting[place], rwset.Take());
   }
 
   const FabricFolder& from_;
@@ -193,8 +193,8 @@ class RenewedValueImporter {
   base::KeyValueIndex& store_;
   const ImportControl& control_;
   const std::string& channel_ = ledger_.channel;
-  const privatedata::CommittedStore committed_{store_, channel_};
-  const privatedata::ImportedSets imported_{store_, channel_};
+  const privatestore::CommittedStore committed_{store_, channel_};
+  const privatestore::ImportedSets imported_{store_, channel_};
   std::map<std::pair<CollectionName, std::string>, Lacking> lacking_;  // The second part of a key is its hash.
   SetPlace recent_place_;
   std::set<std::string> recent_hashes_;
@@ -202,16 +202,16 @@ class RenewedValueImporter {
 
 // Returns the live keys that lack their values, by their hashes. It leaves out those whose sets are known to be
 // missing, because the import has searched the Fabric peer's store for these.
-Result<std::map<std::string, follower::HashedKey>> FindKeysWithoutSet(const privatedata::CommittedReader& sets,
-                                                                      const follower::JudgedState& state,
+Result<std::map<std::string, committer::HashedKey>> FindKeysWithoutSet(const privatestore::CommittedReader& sets,
+                                                                      const committer::StateView& state,
                                                                       const CollectionName& collection) {
-  std::map<std::string, follower::HashedKey> lacking;
-  privatedata::ValueFinder values(sets, collection);
+  std::map<std::string, committer::HashedKey> lacking;
+  privatestore::ValueFinder values(sets, collection);
   for (std::string after;;) {
     GRAPEVINE_ASSIGN(const auto& keys, state.KeysOf(collection.first, collection.second, after, kComparedKeysAtOnce));
     if (keys.empty()) return lacking;
     after = keys.back().key_hash;
-    for (const follower::HashedKey& key : keys) {
+    for (const committer::HashedKey& key : keys) {
       GRAPEVINE_ASSIGN(const auto& held, values.Find(key, {key.block, key.transaction}));
       if (held) continue;
       GRAPEVINE_ASSIGN(const auto& missing, sets.FindMissing(PlaceAtVersion(collection, {key.block, key.transaction})));
@@ -221,8 +221,8 @@ Result<std::map<std::string, follower::HashedKey>> FindKeysWithoutSet(const priv
 }
 
 // Only a key with a limited lifetime and a policy can outlive its set.
-Result<bool> MayOutliveSets(const follower::JudgedState& state, const CollectionName& collection) {
-  GRAPEVINE_ASSIGN(const auto& terms, privatedata::FindCollection(state, collection, state.height()));
+Result<bool> MayOutliveSets(const committer::StateView& state, const CollectionName& collection) {
+  GRAPEVINE_ASSIGN(const auto& terms, privatestore::FindCollection(state, collection, state.height()));
   if (!terms || terms->block_to_live == 0) return false;
   return state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
 }
@@ -242,11 +242,11 @@ Result<std::uint64_t> ImportRenewedValues(const FabricFolder& from, const Fabric
 
 Result<std::map<CollectionName, std::uint64_t>> CountValuesLeftBehind(const FabricFolder& from,
                                                                       const std::string& channel,
-                                                                      const privatedata::CommittedReader& sets,
-                                                                      const follower::JudgedState& state,
+                                                                      const privatestore::CommittedReader& sets,
+                                                                      const committer::StateView& state,
                                                                       const std::set<CollectionName>& collections) {
   std::map<CollectionName, std::uint64_t> counts;
-  std::map<CollectionName, std::map<std::string, follower::HashedKey>> lacking;
+  std::map<CollectionName, std::map<std::string, committer::HashedKey>> lacking;
   for (const CollectionName& collection : collections) {
     GRAPEVINE_ASSIGN(const auto& may_outlive, MayOutliveSets(state, collection));
     if (!may_outlive) continue;
@@ -273,4 +273,4 @@ Result<std::map<CollectionName, std::uint64_t>> CountValuesLeftBehind(const Fabr
   return counts;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

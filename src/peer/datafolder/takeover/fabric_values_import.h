@@ -16,7 +16,7 @@
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_import.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Compares the values that blocks from `first_block` up to the ledger's height wrote last with the node's store, and
 // imports each lacking one as a part of the set that wrote it. Call it after the import of the sets. It reads blocks
@@ -27,8 +27,8 @@ base::Result<std::uint64_t> ImportRenewedValues(const FabricFolder& from, const 
 
 // Counts the live keys of these collections whose values the node lacks, although the Fabric peer has them. CouchDB is
 // not read, so with it every such key counts that may have outlived its set. Collections without any are left out.
-base::Result<std::map<privatedata::CollectionName, std::uint64_t>> CountValuesLeftBehind(
-    const FabricFolder& from, const std::string& channel, const privatedata::CommittedReader& sets,
-    const follower::JudgedState& state, const std::set<privatedata::CollectionName>& collections);
+base::Result<std::map<privatestore::CollectionName, std::uint64_t>> CountValuesLeftBehind(
+    const FabricFolder& from, const std::string& channel, const privatestore::CommittedReader& sets,
+    const committer::StateView& state, const std::set<privatestore::CollectionName>& collections);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

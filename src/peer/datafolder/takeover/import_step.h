@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "datafolder/takeover/fabric_import.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // One thread. `control` must outlive it.
 class ImportStep {
@@ -37,4 +37,4 @@ class ImportStep {
   std::chrono::steady_clock::time_point next_line_ = std::chrono::steady_clock::now() + control_.first_progress;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

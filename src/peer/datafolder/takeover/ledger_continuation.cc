@@ -13,7 +13,7 @@
 #include "datafolder/block_numbers_file.h"
 #include "datafolder/takeover/import_step.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Result;
@@ -168,14 +168,14 @@ Result<void> ContinueLedger(base::FileSystem& files, const std::string& from, co
   const std::set<std::uint64_t> heights = {theirs.height, theirs.private_height};
   if (const auto before = ReadBlockNumbers(files, folder, kFabricHeightsFile); before && *before == heights) return {};
   // The Fabric peer may have shown the blocks that waited here.
-  const auto removed = files.Remove(folder + "/" + follower::kShownLimitNote);
+  const auto removed = files.Remove(folder + "/" + committer::kShownLimitNote);
   if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
   GRAPEVINE_ASSIGN(const auto& is_settled, ReachFabricHeight(files, from, theirs, to, control));
   if (TakesFabricBlocks(to, theirs.channel)) {
     GRAPEVINE_TRY(
-        ledger::WriteFileOnce(files, folder, follower::kContinuedBlocksNote, std::to_string(*heights.begin())));
+        ledger::WriteFileOnce(files, folder, committer::kContinuedBlocksNote, std::to_string(*heights.begin())));
   }
   return is_settled ? WriteBlockNumbers(files, folder, kFabricHeightsFile, heights) : Result<void>();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -10,7 +10,7 @@
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_import.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Appends the newer blocks from the Fabric peer's data folder `from`, as far as they are intact. They are validated
 // later, like fetched ones. Returns false if they belong to another chain. The Fabric peer's files are only read, and
@@ -28,4 +28,4 @@ bool TakesFabricBlocks(const DataFolder& data, const std::string& channel);
 base::Result<void> ContinueLedger(base::FileSystem& files, const std::string& from, const FabricLedger& theirs,
                                   DataFolder& to, const ImportControl& control);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

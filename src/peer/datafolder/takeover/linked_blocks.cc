@@ -16,7 +16,7 @@
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/import_step.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::Result;
@@ -46,7 +46,7 @@ class LinkCopier {
       : files_(files), data_(data), channel_(channel), folder_(data.LedgerFolder(channel)), control_(control) {}
 
   Result<void> Copy(const std::vector<std::uint64_t>& linked) {
-    const CopyMethod method = HasSpaceFor(linked) ? CopyMethod::kAny : CopyMethod::kReflinkOnly;
+    const runtime::CopyMethod method = HasSpaceFor(linked) ? runtime::CopyMethod::kAny : runtime::CopyMethod::kReflinkOnly;
     ImportStep step(control_, channel_, "replacing links to a Fabric peer's block files by copies, file");
     for (std::size_t i = 0; i < linked.size(); ++i) {
       GRAPEVINE_TRY(step.Reach(i + 1, linked.size()));
@@ -55,7 +55,7 @@ class LinkCopier {
       if (!is_whole) continue;
       // The node appends to its last file, which would change the Fabric peer's.
       const bool is_last = !ledger::OpenBlockFile(files_, ledger::BlockFilePath(folder_, linked[i] + 1));
-      auto copied = CopyFile(files_, path, path, is_last ? CopyMethod::kAny : method);
+      auto copied = runtime::CopyFile(files_, path, path, is_last ? runtime::CopyMethod::kAny : method);
       if (!copied && copied.error().code == base::ErrorCode::kUnavailable) {
         return WithCause(
             base::ErrorCause::kFullDisk,
@@ -148,4 +148,4 @@ Result<void> CopyLinkedBlocks(base::FileSystem& files, const std::string& data_f
   return {};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

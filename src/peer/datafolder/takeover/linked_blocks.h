@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "datafolder/takeover/fabric_import.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Replaces those links by copies, in the data folder of a node that does not run. A file that was truncated already,
 // and a disk without space for the copies, are logged with the remedy and are no errors: the other blocks can be used.
@@ -16,4 +16,4 @@ namespace grapevine::runtime {
 base::Result<void> CopyLinkedBlocks(base::FileSystem& files, const std::string& data_folder,
                                     const ImportControl& control);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

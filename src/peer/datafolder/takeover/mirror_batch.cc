@@ -7,11 +7,11 @@
 #include "privatestore/sets/set_proof.h"
 #include "validation/parsed_block.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
-using privatedata::SetPlace;
+using privatestore::SetPlace;
 
 namespace {
 
@@ -27,7 +27,7 @@ std::string MirrorKey(const std::string& channel, MirrorRecord kind, ByteView re
 }
 
 std::string LastOpeningOf(const std::string& folder) {
-  return ReadFile(folder + "/CURRENT", "the name of a manifest").value_or("");
+  return runtime::ReadFile(folder + "/CURRENT", "the name of a manifest").value_or("");
 }
 
 Result<bool> HasOnlyMirrorEntries(const base::KeyValueIndex& store, const std::string& channel,
@@ -37,8 +37,8 @@ Result<bool> HasOnlyMirrorEntries(const base::KeyValueIndex& store, const std::s
 }
 
 std::string TrimmedKey(const SetPlace& place) {
-  return privatedata::CollectionKey({place.chaincode, place.collection}) +
-         privatedata::VersionKey(place.block, place.transaction);
+  return privatestore::CollectionKey({place.chaincode, place.collection}) +
+         privatestore::VersionKey(place.block, place.transaction);
 }
 
 Result<void> MirrorBatch::LoadBlock(std::uint64_t number) {
@@ -49,7 +49,7 @@ Result<void> MirrorBatch::LoadBlock(std::uint64_t number) {
   block_sets_.clear();
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {
     const validation::Transaction& transaction = block.transactions[i];
-    for (const privatedata::CommittedSet& set : privatedata::FindCommittedSets(transaction)) {
+    for (const privatestore::CommittedSet& set : privatestore::FindCommittedSets(transaction)) {
       block_sets_.try_emplace({number, i, std::string(set.chaincode), std::string(set.collection)},
                               BlockSet{.tx_id = std::string(transaction.id), .hash = std::string(set.hash)});
     }
@@ -58,8 +58,8 @@ Result<void> MirrorBatch::LoadBlock(std::uint64_t number) {
 }
 
 Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
-  const std::string rest = privatedata::PlaceKey(place);
-  const bool has_keys = privatedata::HasKeys(rwset);
+  const std::string rest = privatestore::PlaceKey(place);
+  const bool has_keys = privatestore::HasKeys(rwset);
   if (has_keys) {
     GRAPEVINE_TRY(LoadBlock(place.block));
     const auto found = block_sets_.find(place);
@@ -81,9 +81,9 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
 }
 
 Result<bool> MirrorBatch::KeepCommitted(const SetPlace& place, ByteView rwset) {
-  GRAPEVINE_ASSIGN(const auto& copy, Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+  GRAPEVINE_ASSIGN(const auto& copy, Read(MirrorRecord::kCommitted, privatestore::PlaceKey(place)));
   if (copy == rwset) return true;
-  return LeaveOut(place, privatedata::HasKeys(rwset));
+  return LeaveOut(place, privatestore::HasKeys(rwset));
 }
 
 // Returns whether the Fabric peer can do without the set.
@@ -98,11 +98,11 @@ Result<bool> MirrorBatch::LeaveOut(const SetPlace& place, bool has_keys) {
   return !has_keys;
 }
 
-void MirrorBatch::AddPending(const std::string& id, const privatedata::PushedSet& set) {
+void MirrorBatch::AddPending(const std::string& id, const privatestore::PushedSet& set) {
   Add(MirrorRecord::kPending, id, set);
 }
 
-void MirrorBatch::Add(MirrorRecord kind, ByteView rest, const privatedata::PushedSet& set) {
+void MirrorBatch::Add(MirrorRecord kind, ByteView rest, const privatestore::PushedSet& set) {
   // No valid transaction has such an id, and the key would not decode.
   if (set.name.tx_id.contains('\0')) return;
   const std::string key = MirrorKey(channel_, kind, rest);
@@ -131,7 +131,7 @@ Result<std::optional<std::string>> MirrorBatch::Read(MirrorRecord kind, ByteView
 }
 
 Result<void> MirrorBatch::EraseCommitted(const SetPlace& place) {
-  const std::string rest = privatedata::PlaceKey(place);
+  const std::string rest = privatestore::PlaceKey(place);
   if (std::exchange(last_erased_, rest) == rest) return {};
   GRAPEVINE_ASSIGN(const auto& entry, Find(MirrorRecord::kCommitted, rest));
   if (!entry) return {};
@@ -173,4 +173,4 @@ Result<void> MirrorBatch::Write() {
   return store_.Write(std::exchange(changes_, {}), std::exchange(needs_sync_, false));
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

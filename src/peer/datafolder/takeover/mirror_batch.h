@@ -19,7 +19,7 @@
 #include "privatestore/store/transient_store.h"
 #include "datafolder/takeover/fabric_transient_store.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 enum class MirrorRecord : char {
   kCommitted = 'c',  // The key is a set's place, and the value is its entry.
@@ -53,7 +53,7 @@ base::Result<bool> HasOnlyMirrorEntries(const base::KeyValueIndex& store, const 
                                         const std::string& opening);
 
 // Returns what follows the kind in the key of a kTrimmed record.
-std::string TrimmedKey(const privatedata::SetPlace& place);
+std::string TrimmedKey(const privatestore::SetPlace& place);
 
 // Returns a serialised common.Block, or kNotFound if the ledger does not have it.
 using ReadMirroredBlock = std::function<base::Result<base::Bytes>(std::uint64_t number)>;
@@ -66,13 +66,13 @@ class MirrorBatch {
 
   // Adds a committed set. A Fabric peer takes only a set with the hash that the block has, so for a set that a purge
   // has changed it writes a kTrimmed record instead, and returns false. Errors of reading the block are passed on.
-  base::Result<bool> AddCommitted(const privatedata::SetPlace& place, base::ByteView rwset);
+  base::Result<bool> AddCommitted(const privatestore::SetPlace& place, base::ByteView rwset);
   // Works like AddCommitted for a set from before the ledger's first block. The id of its transaction is not known, so
   // it can only keep an entry that has the same content.
-  base::Result<bool> KeepCommitted(const privatedata::SetPlace& place, base::ByteView rwset);
-  void AddPending(const std::string& id, const privatedata::PushedSet& set);
+  base::Result<bool> KeepCommitted(const privatestore::SetPlace& place, base::ByteView rwset);
+  void AddPending(const std::string& id, const privatestore::PushedSet& set);
   // Removes the entry and record of a committed set, if they exist, and asks for the erasure of its transaction.
-  base::Result<void> EraseCommitted(const privatedata::SetPlace& place);
+  base::Result<void> EraseCommitted(const privatestore::SetPlace& place);
   // Says that the committed sets of this batch have expired, so that their erasure is not urgent.
   void MarkAsExpiry() { erased_id_digits_ = kExpiredIdDigits; }
   // Removes an entry and its record of kind kCommitted or kPending, if they exist.
@@ -97,9 +97,9 @@ class MirrorBatch {
     std::string hash;
   };
 
-  void Add(MirrorRecord kind, base::ByteView rest, const privatedata::PushedSet& set);
+  void Add(MirrorRecord kind, base::ByteView rest, const privatestore::PushedSet& set);
   base::Result<std::optional<TransientEntry>> Find(MirrorRecord kind, base::ByteView rest) const;
-  base::Result<bool> LeaveOut(const privatedata::SetPlace& place, bool has_keys);
+  base::Result<bool> LeaveOut(const privatestore::SetPlace& place, bool has_keys);
   base::Result<void> LoadBlock(std::uint64_t number);
 
   base::KeyValueIndex& store_;
@@ -112,7 +112,7 @@ class MirrorBatch {
   std::string last_erased_;              // Each key of a removed set asks for the erasure of this place again.
   std::set<std::string> committed_ids_;  // AddCommitted has added entries for these transactions since the last Write.
   std::optional<std::uint64_t> block_;   // It is the block that block_sets_ describes.
-  std::map<privatedata::SetPlace, BlockSet> block_sets_;
+  std::map<privatestore::SetPlace, BlockSet> block_sets_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -31,7 +31,7 @@
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Fail;
@@ -49,12 +49,12 @@ constexpr std::uint64_t kMaxErasedGapBlocks = 10'000;
 
 // The copies of a running Fabric peer's databases, at one moment.
 struct RunningFabricPeer {
-  std::unique_ptr<FolderDraft> scratch;
+  std::unique_ptr<runtime::FolderDraft> scratch;
   std::unique_ptr<FabricFolder> folder;
 };
 
 Result<RunningFabricPeer> ReadRunningPeer(base::FileSystem& files, const PreparationOptions& options) {
-  GRAPEVINE_ASSIGN(auto&& scratch, FolderDraft::Make(files, options.to + "/grapevine/import" + kDraftEnd));
+  GRAPEVINE_ASSIGN(auto&& scratch, runtime::FolderDraft::Make(files, options.to + "/grapevine/import" + runtime::kDraftEnd));
   GRAPEVINE_ASSIGN(auto&& folder, FabricFolder::OpenRunning(files, options.from, scratch->path()));
   return RunningFabricPeer{std::move(scratch), std::move(folder)};
 }
@@ -62,21 +62,21 @@ Result<RunningFabricPeer> ReadRunningPeer(base::FileSystem& files, const Prepara
 // Removed private data stays on the disk until its part of the store is compacted.
 class PreparedGarbage {
  public:
-  void Add(const privatedata::StoreOutcome& outcome) {
+  void Add(const privatestore::StoreOutcome& outcome) {
     blocks_.insert(blocks_.end(), outcome.garbage_ranges.begin(), outcome.garbage_ranges.end());
     entries_.Add(outcome.index_garbage);
   }
   bool empty() const { return blocks_.empty() && entries_.ranges.empty(); }
 
   Result<void> Erase(base::KeyValueIndex& store, const std::string& channel) {
-    auto erased = privatedata::CompactRemoved(store, channel, blocks_, kMaxErasedGapBlocks, entries_);
+    auto erased = privatestore::CompactRemoved(store, channel, blocks_, kMaxErasedGapBlocks, entries_);
     if (erased) *this = {};
     return erased;
   }
 
  private:
-  std::vector<privatedata::BlockRange> blocks_;
-  privatedata::IndexGarbage entries_;
+  std::vector<privatestore::BlockRange> blocks_;
+  privatestore::IndexGarbage entries_;
 };
 
 // Builds what follows from the copied blocks of one channel.
@@ -108,7 +108,7 @@ class ChannelPreparer {
                   data_.LedgerFolder(channel_));
     }
     if (blocks_->height() > own_height) {
-      GRAPEVINE_TRY(blocks_->reader().WriteNote(follower::kContinuedBlocksNote, std::to_string(blocks_->height())));
+      GRAPEVINE_TRY(blocks_->reader().WriteNote(committer::kContinuedBlocksNote, std::to_string(blocks_->height())));
     }
     if (blocks_->first_block() == 0 || data_.FindSnapshot(channel_)) {
       GRAPEVINE_TRY(Build());
@@ -159,19 +159,19 @@ class ChannelPreparer {
                                            : "they could not be taken from the Fabric peer's world state");
   }
 
-  follower::JudgedBlocks PreparedBlocks() const {
+  committer::ValidatedBlocks PreparedBlocks() const {
     return {blocks_->reader(), builder_->state(), blocks_->height(), blocks_->first_block()};
   }
 
   Result<void> FindIncomplete() {
     if (!needs_) return {};
-    const privatedata::HeldState state(PreparedBlocks());
-    const privatedata::CommittedReader sets(data_.private_data(), channel_,
-                                            std::make_shared<privatedata::ReaderHeights>());
+    const privatestore::HeldState state(PreparedBlocks());
+    const privatestore::CommittedReader sets(data_.private_data(), channel_,
+                                            std::make_shared<privatestore::ReaderHeights>());
     sets.guard()->organization = options_.organization;
-    const auto names = privatedata::ListCollections(state, options_.organization);
+    const auto names = privatestore::ListCollections(state, options_.organization);
     GRAPEVINE_ASSIGN(needs_->incomplete,
-                     names ? privatedata::FindIncomplete(sets, state, *names) : std::unexpected(names.error()));
+                     names ? privatestore::FindIncomplete(sets, state, *names) : std::unexpected(names.error()));
     return {};
   }
 
@@ -195,7 +195,7 @@ class ChannelPreparer {
   Result<std::string> ReadOrWriteNote() {
     auto note = blocks_->reader().ReadNote(kPreparedNote);
     if (!note || !note->empty()) return note;
-    privatedata::CommittedStore committed(data_.private_data(), channel_);
+    privatestore::CommittedStore committed(data_.private_data(), channel_);
     GRAPEVINE_TRY(committed.Load());
     note = committed.progress() && !data_.HasLedger(channel_) ? kForeignPrivateData : "0";
     GRAPEVINE_TRY(blocks_->reader().WriteNote(kPreparedNote, *note));
@@ -206,9 +206,9 @@ class ChannelPreparer {
     const auto database =
         options_.state_database == "CouchDB" ? state::StateDatabase::kCouchDb : state::StateDatabase::kLevelDb;
     LevelDbStateFolder imported = data_.ImportState(channel_);
-    follower::StateFolder& folder = data_.HasLedger(channel_) ? data_.state(channel_) : imported;
+    committer::StateFolder& folder = data_.HasLedger(channel_) ? data_.state(channel_) : imported;
     const auto open = [&] {
-      return follower::StateBuilder::Open(folder, blocks_->reader(), blocks_->height(), channel_, database,
+      return committer::StateBuilder::Open(folder, blocks_->reader(), blocks_->height(), channel_, database,
                                           control_.stop);
     };
     auto builder = open();
@@ -222,9 +222,9 @@ class ChannelPreparer {
     return {};
   }
 
-  Result<std::vector<follower::NextBlock>> ReadGroup(std::uint64_t number) const {
+  Result<std::vector<committer::NextBlock>> ReadGroup(std::uint64_t number) const {
     const ledger::BlockReader reader = blocks_->reader();
-    std::vector<follower::NextBlock> group;
+    std::vector<committer::NextBlock> group;
     std::size_t bytes = 0;
     for (; number < blocks_->height() && group.size() < kPreparedGroupBlocks && bytes < kPreparedGroupBytes; ++number) {
       GRAPEVINE_ASSIGN(auto&& read, reader.Read(number));
@@ -244,14 +244,14 @@ class ChannelPreparer {
     while (builder_->chain().height < blocks_->height()) {
       GRAPEVINE_TRY(step.Reach(builder_->chain().height, blocks_->height() - 1));
       GRAPEVINE_ASSIGN(const auto& group, ReadGroup(builder_->chain().height));
-      if (auto error = builder_->Judge(group).error) return std::unexpected(std::move(*error));
+      if (auto error = builder_->Validate(group).error) return std::unexpected(std::move(*error));
     }
     return {};
   }
 
   // The Fabric peer stores a block's private data before the block, so a new copy of its store has all that is needed.
   Result<void> ImportSets() {
-    const privatedata::ImportedSets imported(data_.private_data(), channel_);
+    const privatestore::ImportedSets imported(data_.private_data(), channel_);
     const FabricLedger ledger{
         .channel = channel_, .obstacle = {}, .height = blocks_->height(), .private_height = blocks_->height()};
     for (int fruitless = 0;;) {
@@ -267,23 +267,23 @@ class ChannelPreparer {
 
   Result<void> GatherSets() {
     // A channel without private data has no store, and the node has no need to look at its old blocks first.
-    const privatedata::ImportedSets imported(data_.private_data(), channel_);
+    const privatestore::ImportedSets imported(data_.private_data(), channel_);
     const auto position = imported.Position();
     GRAPEVINE_ASSIGN(const auto& waiting, position ? imported.FindBlock(0) : std::unexpected(position.error()));
     if (*position == 0 && !waiting) return {};
-    privatedata::PrivateDataLimits limits;
+    privatestore::PrivateDataLimits limits;
     limits.max_gathered_blocks = kPreparedGroupBlocks / 4;
-    privatedata::PrivateStore store(data_.private_data(), blocks_->reader(), channel_, options_.organization, limits);
+    privatestore::PrivateStore store(data_.private_data(), blocks_->reader(), channel_, options_.organization, limits);
     const std::uint64_t height = blocks_->height();
     ImportStep step(control_, channel_, "checking the private data of block");
     PreparedGarbage garbage;
     for (bool is_erased = false;;) {
-      privatedata::StoreWork work;
+      privatestore::StoreWork work;
       work.garbage_is_gone = std::exchange(is_erased, false);
-      work.chain = std::make_unique<privatedata::HeldState>(PreparedBlocks());
+      work.chain = std::make_unique<privatestore::HeldState>(PreparedBlocks());
       work.now = std::chrono::system_clock::now();
       work.oldest_reader = height;
-      const privatedata::StoreOutcome outcome = store.Do(work);
+      const privatestore::StoreOutcome outcome = store.Do(work);
       garbage.Add(outcome);
       const bool has_more = outcome.gathered.more || outcome.indexing.has_more;
       if (!outcome.health || (!has_more && garbage.empty())) return outcome.health;
@@ -301,7 +301,7 @@ class ChannelPreparer {
   std::optional<node::ChannelNeeds>& needs_;
   const ImportControl& control_;
   std::unique_ptr<ledger::BlockStore> blocks_;
-  std::unique_ptr<follower::StateBuilder> builder_;
+  std::unique_ptr<committer::StateBuilder> builder_;
 };
 
 Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& data, const PreparationOptions& options,
@@ -395,4 +395,4 @@ Result<std::vector<PreparedChannel>> PrepareTakeOver(base::FileSystem& files, co
   return channels;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -12,7 +12,7 @@
 #include "node/applications/channel_needs.h"
 #include "datafolder/takeover/fabric_import.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 struct PreparationOptions {
   std::string from;            // the Fabric peer's data folder, in which nothing is changed or locked
@@ -38,4 +38,4 @@ struct PreparedChannel {
 base::Result<std::vector<PreparedChannel>> PrepareTakeOver(base::FileSystem& files, const PreparationOptions& options,
                                                            const ImportControl& control);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

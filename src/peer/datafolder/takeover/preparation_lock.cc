@@ -6,7 +6,7 @@
 
 #include <cerrno>
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace {
 
@@ -56,4 +56,4 @@ base::Result<std::unique_ptr<base::FolderLock>> LockForPreparation(base::FileSys
   return base::Fail(base::ErrorCode::kUnavailable, "another `grapevine node prepare` runs in '{}'", data_folder);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

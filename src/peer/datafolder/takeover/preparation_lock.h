@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/result.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Claims the folder until the handle is destroyed, and waits until a running preparation has let go of it. Returns
 // nothing if the folder does not exist. Claims do not exclude each other.
@@ -25,4 +25,4 @@ bool IsDataFolderClaimed(const std::string& data_folder);
 base::Result<std::unique_ptr<base::FolderLock>> LockForPreparation(base::FileSystem& files,
                                                                    const std::string& data_folder);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -5,7 +5,7 @@
 #include "os/folder_draft.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 base::Result<void> AdoptRestoredBlocks(base::FileSystem& files, const std::string& shared_folder,
                                        const std::string& data_folder, const base::Logger& log) {
@@ -17,7 +17,7 @@ base::Result<void> AdoptRestoredBlocks(base::FileSystem& files, const std::strin
   std::erase_if(channels, [](const std::string& name) { return !IsChannelName(name); });
   if (channels.empty()) return {};
   GRAPEVINE_ASSIGN(const auto& data, DataFolder::Open(files, data_folder));
-  const bool has_private_store = IsTaken(shared_folder + "/ledgersData/pvtdataStore");
+  const bool has_private_store = runtime::IsTaken(shared_folder + "/ledgersData/pvtdataStore");
   for (const std::string& channel : channels) {
     const std::string restored = chains + "/" + channel;
     if (data->HasLedger(channel)) {
@@ -37,4 +37,4 @@ base::Result<void> AdoptRestoredBlocks(base::FileSystem& files, const std::strin
   return files.SyncFolder(chains);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

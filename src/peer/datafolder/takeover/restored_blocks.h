@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/result.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Moves such blocks into `data_folder`, the node's part of `shared_folder`, if no Fabric peer has databases beside
 // them. Logs the blocks that it leaves although no Fabric peer lists them. The node must not run. Fails with kIo, and
@@ -16,4 +16,4 @@ namespace grapevine::runtime {
 base::Result<void> AdoptRestoredBlocks(base::FileSystem& files, const std::string& shared_folder,
                                        const std::string& data_folder, const base::Logger& log);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

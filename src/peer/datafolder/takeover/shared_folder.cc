@@ -21,7 +21,7 @@
 #include "datafolder/takeover/take_over_check.h"
 #include "datafolder/takeover/way_back.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -33,10 +33,10 @@ namespace {
 constexpr std::size_t kFabricDeletionsPerWrite = 10'000;
 
 Result<void> EraseFabricKeys(const std::string& path, const std::string& channel) {
-  GRAPEVINE_ASSIGN(const auto& database, LevelDbIndex::Open(path, LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(const auto& database, runtime::LevelDbIndex::Open(path, runtime::LevelDbIndex::Damage::kAsFabric));
   const std::string prefix = channel + '\0';
   base::IndexBatch batch;
-  auto done = privatedata::WalkKeys(*database, prefix, [&](base::ByteView rest) -> Result<void> {
+  auto done = privatestore::WalkKeys(*database, prefix, [&](base::ByteView rest) -> Result<void> {
     batch.Delete(prefix + std::string(rest));
     if (batch.changes.size() < kFabricDeletionsPerWrite) return {};
     return database->Write(std::exchange(batch, {}), false);
@@ -161,7 +161,7 @@ Result<void> SharedFolder::Lock() {
   if (fs::exists(place + "/CURRENT", error)) return {};
   // LevelDB locks the same file with fcntl, which conflicts with flock on NFS and SMB.
   flock(against_fabric_, LOCK_UN);
-  GRAPEVINE_TRY(LevelDbIndex::Open(place));
+  GRAPEVINE_TRY(runtime::LevelDbIndex::Open(place));
   return lock_out_fabric();
 }
 
@@ -225,4 +225,4 @@ Result<void> SharedFolder::GiveBack() {
   return way_back_->Report();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -15,8 +15,11 @@
 #include "datafolder/takeover/fabric_import.h"
 
 namespace grapevine::runtime {
-
 struct RealPeerHooks;
+}
+
+namespace grapevine::datafolder {
+
 class WayBack;
 
 // Returns the node's data folder within a shared one.
@@ -50,7 +53,7 @@ class SharedFolder {
 
   // Sets the hooks with which one peer gives the Fabric peer each channel and private set as it gets them, so that
   // nothing is lost if the process is killed. This object must outlive that peer.
-  void Attach(RealPeerHooks& hooks);
+  void Attach(runtime::RealPeerHooks& hooks);
 
   // Logs for each channel whether the Fabric peer finds everything, and fails if it does not. Without Attach it first
   // copies what has come since TakeOver. Call it once, as the last thing.
@@ -74,4 +77,4 @@ class SharedFolder {
   bool is_attached_ = false;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

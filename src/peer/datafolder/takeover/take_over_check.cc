@@ -25,7 +25,7 @@
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_snapshots.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 namespace fs = std::filesystem;
 
@@ -168,8 +168,8 @@ config::ConfigFindings CheckMissingPrivateData(base::FileSystem& files, const co
              "`grapevine node prepare` checks it"}};
   }
   for (const FabricLedger& ledger : *ledgers) {
-    std::map<privatedata::CollectionName, std::size_t> counts;
-    for (const privatedata::SetPlace& place : ledger.missing_sets) ++counts[CollectionOf(place)];
+    std::map<privatestore::CollectionName, std::size_t> counts;
+    for (const privatestore::SetPlace& place : ledger.missing_sets) ++counts[CollectionOf(place)];
     for (const auto& [name, count] : counts) {
       findings.push_back({config::Severity::kWarning, "peer.fileSystemPath", from,
                           fmt::format("channel {}: the Fabric peer lacks {} private write sets of collection '{}' of "
@@ -190,4 +190,4 @@ bool IsFabricPeerRunning(const std::string& folder) {
   return is_running;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

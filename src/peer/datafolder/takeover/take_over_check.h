@@ -11,7 +11,7 @@
 #include "config/configuration.h"
 #include "config/finding.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // The sizes are estimated from the Fabric peer's files.
 struct DiskNeed {
@@ -45,4 +45,4 @@ config::ConfigFindings CheckMissingPrivateData(base::FileSystem& files, const co
 // Returns whether a Fabric peer holds the lock of this data folder. Otherwise it takes that lock for a moment.
 bool IsFabricPeerRunning(const std::string& folder);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

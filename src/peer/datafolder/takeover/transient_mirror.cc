@@ -12,12 +12,12 @@
 #include "privatestore/store/pushed_records.h"
 #include "privatestore/store/value_entries.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::ErrorCode;
 using base::Result;
-using privatedata::SetPlace;
+using privatestore::SetPlace;
 
 // Applies one batch of the node to the copy. A committed set's entry goes when one of its keys is purged or expires, or
 // when the node gives up its content. So it outlasts a rejoin, after which its block may be gone.
@@ -33,12 +33,12 @@ class TransientMirror::Follower {
     }
     // An expiry counts its sets, unlike the removal of derived records. It never shares a batch with a purge.
     is_expiry_ =
-        HasChange(prefix_ + privatedata::kExpiryKind, false) && HasChange(prefix_ + privatedata::kUseKind, true);
+        HasChange(prefix_ + privatestore::kExpiryKind, false) && HasChange(prefix_ + privatestore::kUseKind, true);
     if (is_expiry_) batch_.MarkAsExpiry();
     for (const auto& [key, value] : outcome_) {
       GRAPEVINE_TRY(FollowRecord(key[prefix_.size()], key.substr(prefix_.size() + 1), *value));
     }
-    for (const auto& [id, set] : privatedata::FindPushedChanges(mirror_.channel_, changes_)) {
+    for (const auto& [id, set] : privatestore::FindPushedChanges(mirror_.channel_, changes_)) {
       // Before an addition the record may name an entry of another height, if an earlier write reached the copy alone.
       GRAPEVINE_TRY(batch_.Remove(MirrorRecord::kPending, id));
       if (set) batch_.AddPending(id, *set);
@@ -63,16 +63,16 @@ class TransientMirror::Follower {
   }
 
   Result<void> FollowRecord(char kind, ByteView rest, const std::optional<std::string>& value) {
-    if (kind == privatedata::kUseKind) {
+    if (kind == privatestore::kUseKind) {
       value ? batch_.PutRecord(MirrorRecord::kUse, rest, *value) : batch_.DeleteRecord(MirrorRecord::kUse, rest);
       return {};
     }
-    if (kind == privatedata::kKeyKind && !value) return FollowRemovedKey(rest);
-    const bool has_waited = !value && (kind == privatedata::kImportedKind || kind == privatedata::kEarlierSetKind);
-    const auto place = kind == privatedata::kHeldKind || has_waited ? privatedata::TakePlace(rest) : std::nullopt;
+    if (kind == privatestore::kKeyKind && !value) return FollowRemovedKey(rest);
+    const bool has_waited = !value && (kind == privatestore::kImportedKind || kind == privatestore::kEarlierSetKind);
+    const auto place = kind == privatestore::kHeldKind || has_waited ? privatestore::TakePlace(rest) : std::nullopt;
     if (!place) return {};
-    if (kind == privatedata::kImportedKind) mirror_.unvalidated_.erase(place->block);
-    const std::string held_key = prefix_ + privatedata::kHeldKind + privatedata::PlaceKey(*place);
+    if (kind == privatestore::kImportedKind) mirror_.unvalidated_.erase(place->block);
+    const std::string held_key = prefix_ + privatestore::kHeldKind + privatestore::PlaceKey(*place);
     if (has_waited && outcome_.contains(held_key)) return {};  // That change decides.
     const auto held = ReadOutcome(held_key);
     return held ? FollowSet(*place, *held) : std::unexpected(held.error());
@@ -80,30 +80,30 @@ class TransientMirror::Follower {
 
   // The copy may have the key's set even if the node has lost it.
   Result<void> FollowRemovedKey(ByteView named_key) {
-    const auto place = privatedata::PlaceOfNamedKey(named_key);
+    const auto place = privatestore::PlaceOfNamedKey(named_key);
     if (!place) return {};
     if (is_expiry_) return batch_.EraseCommitted(*place);
-    const std::string version = privatedata::VersionKey(place->block, place->transaction);
+    const std::string version = privatestore::VersionKey(place->block, place->transaction);
     named_key.remove_suffix(version.size());
-    GRAPEVINE_ASSIGN(const auto& purge, ReadOutcome(prefix_ + privatedata::kPurgedKind + std::string(named_key)));
+    GRAPEVINE_ASSIGN(const auto& purge, ReadOutcome(prefix_ + privatestore::kPurgedKind + std::string(named_key)));
     return purge >= version ? batch_.EraseCommitted(*place) : Result<void>();
   }
 
   Result<void> FollowSet(const SetPlace& place, const std::optional<std::string>& held) {
     if (held && place.block >= mirror_.ledger_start_) return FollowHeld(place, *held);
-    const std::string rest = privatedata::PlaceKey(place);
+    const std::string rest = privatestore::PlaceKey(place);
     GRAPEVINE_ASSIGN(const auto& copy, is_expiry_ ? std::nullopt : batch_.Read(MirrorRecord::kCommitted, rest));
     GRAPEVINE_ASSIGN(const auto& waits, copy ? mirror_.WaitsAside(source_, place, *copy, outcome_) : false);
     if (waits) return {};
     if (held) return FollowHeld(place, *held);
-    if (!HasChange(prefix_ + privatedata::kEarlierSetKind + rest, true)) {
+    if (!HasChange(prefix_ + privatestore::kEarlierSetKind + rest, true)) {
       batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
     }
     return batch_.EraseCommitted(place);
   }
 
   Result<void> FollowHeld(const SetPlace& place, ByteView rwset) {
-    const privatedata::CollectionName collection{place.chaincode, place.collection};
+    const privatestore::CollectionName collection{place.chaincode, place.collection};
     if (place.block < mirror_.first_block_) {
       if (rwset.empty()) {
         batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
@@ -149,7 +149,7 @@ class TransientMirror::Follower {
   bool is_expiry_ = false;
 };
 
-class TransientMirror::Index final : public privatedata::CopiedIndex {
+class TransientMirror::Index final : public privatestore::CopiedIndex {
  public:
   using Visit = std::function<bool(ByteView key, ByteView value)>;
 
@@ -180,7 +180,7 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
 
   Result<void> Compact(ByteView first, ByteView end) override {
     GRAPEVINE_TRY(source_.private_data.Compact(first, end));
-    if (is_abandoned_() || !end.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
+    if (is_abandoned_() || !end.starts_with(mirror_.channel_ + '\0' + privatestore::kHeldKind)) return {};
     return mirror_.EraseUrgent(source_.stop_asked);
   }
   std::uint64_t EstimateBytes(ByteView first, ByteView end) const override {
@@ -210,16 +210,16 @@ Result<bool> TransientMirror::Copy(MirrorBatch& batch, const SetPlace& place, By
 Result<bool> TransientMirror::WaitsAside(const MirrorSource& source, const SetPlace& place, ByteView rwset,
                                          const Changes& changes) const {
   std::map<ByteView, ByteView> lacking;
-  for (const auto& write : privatedata::WrittenValuesOf(rwset)) lacking[write.key] = write.value;
+  for (const auto& write : privatestore::WrittenValuesOf(rwset)) lacking[write.key] = write.value;
   bool has_part = false;
   const auto take = [&](ByteView part) {
     has_part = true;
-    for (const auto& write : privatedata::WrittenValuesOf(part)) {
+    for (const auto& write : privatestore::WrittenValuesOf(part)) {
       if (const auto at = lacking.find(write.key); at != lacking.end() && at->second == write.value) lacking.erase(at);
     }
   };
-  for (const char kind : {privatedata::kEarlierSetKind, privatedata::kHeldKind}) {
-    const std::string prefix = channel_ + '\0' + kind + privatedata::PlaceKey(place);
+  for (const char kind : {privatestore::kEarlierSetKind, privatestore::kHeldKind}) {
+    const std::string prefix = channel_ + '\0' + kind + privatestore::PlaceKey(place);
     const auto scanned = source.private_data.Scan(prefix, [&](ByteView key, ByteView part) {
       if (!changes.contains(key)) take(part);
       return true;
@@ -247,7 +247,7 @@ Result<void> TransientMirror::Clear() {
   batch.DeleteRecord(MirrorRecord::kRange, {});
   GRAPEVINE_TRY(batch.Write());
   const std::string prefix = channel_ + '\0';
-  auto cleared = privatedata::WalkKeys(store_, prefix, [&](ByteView rest) {
+  auto cleared = privatestore::WalkKeys(store_, prefix, [&](ByteView rest) {
     base::IndexBatch one;
     one.Delete(prefix + std::string(rest));
     return store_.Write(one, false);
@@ -276,20 +276,20 @@ std::vector<std::string> TransientMirror::Gaps() const {
   return gaps;
 }
 
-Result<std::optional<std::uint64_t>> TransientMirror::FindTrimmed(const privatedata::CollectionName& collection) const {
-  const std::string prefix = MirrorKey(channel_, MirrorRecord::kTrimmed, privatedata::CollectionKey(collection));
+Result<std::optional<std::uint64_t>> TransientMirror::FindTrimmed(const privatestore::CollectionName& collection) const {
+  const std::string prefix = MirrorKey(channel_, MirrorRecord::kTrimmed, privatestore::CollectionKey(collection));
   std::optional<std::uint64_t> block;
   const auto scanned =
-      store_.ScanFrom(prefix, prefix + privatedata::VersionKey(first_block_, 0), [&](ByteView key, ByteView) {
+      store_.ScanFrom(prefix, prefix + privatestore::VersionKey(first_block_, 0), [&](ByteView key, ByteView) {
         key.remove_prefix(prefix.size());
-        if (const auto version = privatedata::TakeVersion(key)) block = version->first;
+        if (const auto version = privatestore::TakeVersion(key)) block = version->first;
         return false;
       });
   if (!scanned) return std::unexpected(scanned.error());
   return block;
 }
 
-std::string TransientMirror::DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block) const {
+std::string TransientMirror::DescribeTrimmed(const privatestore::CollectionName& collection, std::uint64_t block) const {
   const char* const cause =
       block < ledger_start_
           ? "that block precedes this peer's snapshot, no complete copy is left from then, and Fabric takes the values"
@@ -300,7 +300,7 @@ std::string TransientMirror::DescribeTrimmed(const privatedata::CollectionName& 
       collection.second, collection.first, block, cause);
 }
 
-std::string TransientMirror::DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block) const {
+std::string TransientMirror::DescribePassed(const privatestore::CollectionName& collection, std::uint64_t block) const {
   const char* const remedy =
       ledger_start_ > 0
           ? "write its keys again before you change to Fabric"
@@ -312,4 +312,4 @@ std::string TransientMirror::DescribePassed(const privatedata::CollectionName& c
       collection.second, collection.first, block, remedy);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

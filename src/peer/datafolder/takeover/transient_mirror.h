@@ -24,7 +24,7 @@
 #include "privatestore/sets/set_keys.h"
 #include "datafolder/takeover/mirror_batch.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // The node's side of a mirror. What it refers to must outlive its use.
 struct MirrorSource {
@@ -37,7 +37,7 @@ struct MirrorSource {
 // The Fabric peer's side of a mirror, as its last turn has left it.
 struct MirrorTarget {
   std::uint64_t first_block = 1;                 // The Fabric peer takes private data of this and later blocks.
-  std::vector<privatedata::SetPlace> missing{};  // It has committed these sets' blocks without them.
+  std::vector<privatestore::SetPlace> missing{};  // It has committed these sets' blocks without them.
   bool has_imported_entries = false;             // The node has imported the Fabric peer's own transient entries.
   // These are LastOpeningOf the store before and after this process has opened it.
   std::string previous_opening{};
@@ -45,9 +45,9 @@ struct MirrorTarget {
 };
 
 // Rewrites the files that have a range of keys of the transient store, so that deleted values leave the disk.
-using EraseKeys = std::function<base::Result<void>(const privatedata::KeyRange& keys)>;
+using EraseKeys = std::function<base::Result<void>(const privatestore::KeyRange& keys)>;
 // Returns about how many bytes of the files a range of keys takes.
-using MeasureKeys = std::function<std::uint64_t(const privatedata::KeyRange& keys)>;
+using MeasureKeys = std::function<std::uint64_t(const privatestore::KeyRange& keys)>;
 
 // Any thread; all calls but Wrap block on the disk. The store and the log's sink must outlive the mirror.
 class TransientMirror {
@@ -68,7 +68,7 @@ class TransientMirror {
   // other, and continues an interrupted call. A stop is kCancelled if the copy was complete, and kUnavailable if not.
   base::Result<void> Update(const MirrorSource& source, const MirrorTarget& target);
   // Returns the node's index with writes, and compactions of committed sets, that include the copy. It is a
-  // privatedata::CopiedIndex. The mirror must outlive it. Once `is_abandoned` returns true, the copy is left alone.
+  // privatestore::CopiedIndex. The mirror must outlive it. Once `is_abandoned` returns true, the copy is left alone.
   std::unique_ptr<base::KeyValueIndex> Wrap(
       MirrorSource source, std::function<bool()> is_abandoned = [] { return false; });
   // Describes private data that the node has and the Fabric peer will not find, each time with the remedy. Its time
@@ -85,10 +85,10 @@ class TransientMirror {
   using Changes = std::map<base::ByteView, const std::optional<std::string>*>;
 
   base::Result<void> RestorePending(const MirrorSource& source);
-  base::Result<bool> Copy(MirrorBatch& batch, const privatedata::SetPlace& place, base::ByteView rwset) const;
-  base::Result<bool> WaitsAside(const MirrorSource& source, const privatedata::SetPlace& place, base::ByteView rwset,
+  base::Result<bool> Copy(MirrorBatch& batch, const privatestore::SetPlace& place, base::ByteView rwset) const;
+  base::Result<bool> WaitsAside(const MirrorSource& source, const privatestore::SetPlace& place, base::ByteView rwset,
                                 const Changes& changes = {}) const;
-  void NoteUnreadable(const privatedata::SetPlace& place, const base::Error& error);
+  void NoteUnreadable(const privatestore::SetPlace& place, const base::Error& error);
   std::uint64_t PartsPerSlice() const;
   std::uint64_t CountSlices() const;
   base::Result<std::vector<std::string>> ListErasures() const;
@@ -96,9 +96,9 @@ class TransientMirror {
   base::Result<bool> EraseNextSlice();
   base::Result<void> SplitErasureOfAll();
   base::Result<void> EraseSlice(std::span<const std::string> id_starts);
-  base::Result<std::optional<std::uint64_t>> FindTrimmed(const privatedata::CollectionName& collection) const;
-  std::string DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block) const;
-  std::string DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block) const;
+  base::Result<std::optional<std::uint64_t>> FindTrimmed(const privatestore::CollectionName& collection) const;
+  std::string DescribeTrimmed(const privatestore::CollectionName& collection, std::uint64_t block) const;
+  std::string DescribePassed(const privatestore::CollectionName& collection, std::uint64_t block) const;
 
   base::KeyValueIndex& store_;
   const EraseKeys erase_;
@@ -111,12 +111,12 @@ class TransientMirror {
   std::uint64_t first_block_ = 1;
   std::uint64_t ledger_start_ = 0;
   std::string unreadable_;                           // It says why Update could not copy everything, if so.
-  std::set<privatedata::SetPlace> missing_in_both_;  // The node may still get these sets from other peers.
+  std::set<privatestore::SetPlace> missing_in_both_;  // The node may still get these sets from other peers.
   std::set<std::uint64_t> unvalidated_;              // Imported sets wait for these blocks, and are copied with them.
   // These have the first block of each collection in which a held set can have no entry, and in which the Fabric peer
   // has passed a set without it.
-  std::map<privatedata::CollectionName, std::uint64_t> trimmed_;
-  std::map<privatedata::CollectionName, std::uint64_t> passed_;
+  std::map<privatestore::CollectionName, std::uint64_t> trimmed_;
+  std::map<privatestore::CollectionName, std::uint64_t> passed_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -8,7 +8,7 @@
 
 #include "datafolder/takeover/transient_mirror.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::Result;
@@ -105,7 +105,7 @@ Result<void> TransientMirror::SplitErasureOfAll() {
 
 // Erases the narrowest range that covers these requests, which are in ascending order.
 Result<void> TransientMirror::EraseSlice(std::span<const std::string> id_starts) {
-  privatedata::KeyRange keys = TransientContentKeys(channel_, id_starts.front());
+  privatestore::KeyRange keys = TransientContentKeys(channel_, id_starts.front());
   base::IndexBatch begun;
   for (const std::string& id_start : id_starts) {
     keys.second = std::max(keys.second, TransientContentKeys(channel_, id_start).second);
@@ -122,4 +122,4 @@ Result<void> TransientMirror::EraseSlice(std::span<const std::string> id_starts)
   return store_.Write(settled, false);
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -11,12 +11,12 @@
 #include "privatestore/store/revisit.h"
 #include "datafolder/takeover/transient_mirror.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ByteView;
 using base::ErrorCode;
 using base::Result;
-using privatedata::SetPlace;
+using privatestore::SetPlace;
 
 namespace {
 
@@ -83,7 +83,7 @@ class TransientMirror::Updater {
   }
 
   Result<void> Walk(MirrorRecord kind, const std::function<Result<void>(ByteView rest)>& visit) {
-    auto walked = privatedata::WalkKeys(store_, MirrorKey(channel_, kind), [&](ByteView rest) {
+    auto walked = privatestore::WalkKeys(store_, MirrorKey(channel_, kind), [&](ByteView rest) {
       auto visited = visit(rest);
       return visited ? WriteIfFull() : visited;
     });
@@ -94,9 +94,9 @@ class TransientMirror::Updater {
   // their blocks, so if the next entry is missing, its ledger was replaced by a shorter one.
   Result<void> RemoveTaken() {
     const std::string prefix = MirrorKey(channel_, MirrorRecord::kCommitted);
-    const std::string end = privatedata::VersionKey(target_.first_block, 0);
+    const std::string end = privatestore::VersionKey(target_.first_block, 0);
     bool has_reached_end = false;
-    auto walked = privatedata::WalkKeys(store_, prefix, [&](ByteView rest) -> Result<void> {
+    auto walked = privatestore::WalkKeys(store_, prefix, [&](ByteView rest) -> Result<void> {
       if (rest < end) {
         auto removed = batch_.Remove(MirrorRecord::kCommitted, rest);
         return removed ? WriteIfFull() : removed;
@@ -110,14 +110,14 @@ class TransientMirror::Updater {
   }
 
   void SetCopiedTo(std::uint64_t block) {
-    batch_.PutRecord(MirrorRecord::kRange, {}, privatedata::VersionKey(target_.first_block, block) + kMirrorFormat);
+    batch_.PutRecord(MirrorRecord::kRange, {}, privatestore::VersionKey(target_.first_block, block) + kMirrorFormat);
   }
 
   // The range must not claim the blocks whose records RemoveTaken is about to remove.
   Result<void> NarrowRange() {
     GRAPEVINE_ASSIGN(const auto& record, store_.Get(MirrorKey(channel_, MirrorRecord::kRange)));
     ByteView value = record ? ByteView(*record) : ByteView();
-    const auto range = privatedata::TakeVersion(value);
+    const auto range = privatestore::TakeVersion(value);
     if (range && value != kMirrorFormat) return DistrustEarlierCopy();
     if (!range || range->first > target_.first_block) return {};
     copied_to_ = std::max(range->second, target_.first_block);
@@ -157,9 +157,9 @@ class TransientMirror::Updater {
 
   // Returns the content of a set's entry, unless the node has that set as held, imported or set aside.
   Result<std::optional<std::string>> ReadLackingCommitted(const SetPlace& place) const {
-    const std::string rest = privatedata::PlaceKey(place);
+    const std::string rest = privatestore::PlaceKey(place);
     auto own = committed_.Read(place);
-    if (own && !*own) own = source_.private_data.Get(channel_ + '\0' + privatedata::kImportedKind + rest);
+    if (own && !*own) own = source_.private_data.Get(channel_ + '\0' + privatestore::kImportedKind + rest);
     if (!own) return own;
     if (*own) return std::nullopt;
     auto copy = batch_.Read(MirrorRecord::kCommitted, rest);
@@ -183,13 +183,13 @@ class TransientMirror::Updater {
       bytes = 0;
       return source_.private_data.Write(std::exchange(group, {}), true);
     };
-    for (std::string next = privatedata::VersionKey(first, 0);;) {
+    for (std::string next = privatestore::VersionKey(first, 0);;) {
       GRAPEVINE_ASSIGN(const auto& place, FindCommitted(next));
       if (!place) return group.changes.empty() ? Result<void>() : source_.private_data.Write(group, true);
       auto done = restore(*place);
       if (done) done = WriteIfFull();
       if (!done) return done;
-      next = privatedata::PlaceKey(*place) + '\0';
+      next = privatestore::PlaceKey(*place) + '\0';
     }
   }
 
@@ -199,7 +199,7 @@ class TransientMirror::Updater {
     std::optional<SetPlace> place;
     const auto scanned = store_.ScanFrom(prefix, prefix + start, [&](ByteView key, ByteView) {
       key.remove_prefix(prefix.size());
-      place = privatedata::TakePlace(key);
+      place = privatestore::TakePlace(key);
       if (!key.empty()) place.reset();
       return !place;
     });
@@ -208,7 +208,7 @@ class TransientMirror::Updater {
   }
 
   Result<void> UpdateCommitted() {
-    GRAPEVINE_ASSIGN(const auto& uses, RecordsBelow(source_.private_data, channel_ + '\0' + privatedata::kUseKind));
+    GRAPEVINE_ASSIGN(const auto& uses, RecordsBelow(source_.private_data, channel_ + '\0' + privatestore::kUseKind));
     GRAPEVINE_ASSIGN(const auto& copied_uses, RecordsBelow(store_, MirrorKey(channel_, MirrorRecord::kUse)));
     if (copied_to_ && uses == copied_uses) return CopyCommitted(*copied_to_);
     copied_to_.reset();
@@ -229,18 +229,18 @@ class TransientMirror::Updater {
       return checked.error().code == ErrorCode::kUnavailable ? Result<bool>(false) : std::unexpected(checked.error());
     }
     GRAPEVINE_ASSIGN(const auto& standing, committed_.StandingOf(place));
-    if (standing != privatedata::Standing::kUnknown) return false;
+    if (standing != privatestore::Standing::kUnknown) return false;
     GRAPEVINE_ASSIGN(const auto& lacking, ReadLackingCommitted(place));
     if (lacking) return true;
     // A record without an entry goes, too.
-    GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+    GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatestore::PlaceKey(place)));
     return !copy;
   }
 
   Result<void> RemoveGone() {
     auto removed = Walk(MirrorRecord::kCommitted, [&](ByteView rest) -> Result<void> {
       ByteView key = rest;
-      const auto place = privatedata::TakePlace(key);
+      const auto place = privatestore::TakePlace(key);
       GRAPEVINE_ASSIGN(const auto& is_gone, place ? IsGone(*place) : true);
       return is_gone ? batch_.Remove(MirrorRecord::kCommitted, rest) : Result<void>();
     });
@@ -248,9 +248,9 @@ class TransientMirror::Updater {
     // CopyCommitted writes the records that still hold again.
     return Walk(MirrorRecord::kTrimmed, [&](ByteView rest) -> Result<void> {
       ByteView key = rest;
-      const auto collection = privatedata::TakeCollection(key);
-      key.remove_prefix(collection ? privatedata::CollectionKey(*collection).size() : 0);
-      const auto version = privatedata::TakeVersion(key);
+      const auto collection = privatestore::TakeCollection(key);
+      key.remove_prefix(collection ? privatestore::CollectionKey(*collection).size() : 0);
+      const auto version = privatestore::TakeVersion(key);
       if (!version || version->first >= target_.first_block) batch_.DeleteRecord(MirrorRecord::kTrimmed, rest);
       return {};
     });
@@ -282,7 +282,7 @@ class TransientMirror::Updater {
   }
 
   Result<void> CopyOne(const SetPlace& place, ByteView rwset) {
-    GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+    GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatestore::PlaceKey(place)));
     if (copy == rwset) return {};
     GRAPEVINE_ASSIGN(const auto& waits,
                      copy&& place.block < source_.ledger_start ? mirror_.WaitsAside(source_, place, *copy) : false);
@@ -298,7 +298,7 @@ class TransientMirror::Updater {
   Result<void> CopyPending(const std::string& id) {
     GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kPending, id));
     if (copy) return {};
-    GRAPEVINE_ASSIGN(const auto& set, privatedata::ReadPushedSet(source_.private_data, channel_, id));
+    GRAPEVINE_ASSIGN(const auto& set, privatestore::ReadPushedSet(source_.private_data, channel_, id));
     if (set) batch_.AddPending(id, *set);
     return WriteIfFull();
   }
@@ -309,16 +309,16 @@ class TransientMirror::Updater {
     GRAPEVINE_ASSIGN(const auto& damage, committed_.DamageMark());
     if (damage.empty() && committed_.progress()) return {};
     const std::uint64_t height = committed_.progress() ? committed_.progress()->next : 0;
-    privatedata::PrivateDataLimits limits;
+    privatestore::PrivateDataLimits limits;
     limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // These sets were admitted before.
-    privatedata::TransientStore pushed(source_.private_data, channel_, limits);
+    privatestore::TransientStore pushed(source_.private_data, channel_, limits);
     bool is_first = true;
     return Walk(MirrorRecord::kPending, [&](ByteView id) -> Result<void> {
       GRAPEVINE_ASSIGN(auto&& sets, ReadLackingPending(id));
       if (sets.empty()) return {};
       Result<void> done;
       if (std::exchange(is_first, false)) {
-        if (revisits) done = privatedata::RevisitBlocks(committed_, target_.first_block);
+        if (revisits) done = privatestore::RevisitBlocks(committed_, target_.first_block);
         if (done) done = pushed.KeepBareContent(height);
         if (done) done = pushed.Mend();
       }
@@ -329,8 +329,8 @@ class TransientMirror::Updater {
   }
 
   // Returns no set if the node has it, or if the Fabric peer has taken its entry.
-  Result<std::vector<privatedata::PushedSet>> ReadLackingPending(ByteView id) const {
-    const auto own = privatedata::TransientReader(source_.private_data, channel_).Read(std::string(id));
+  Result<std::vector<privatestore::PushedSet>> ReadLackingPending(ByteView id) const {
+    const auto own = privatestore::TransientReader(source_.private_data, channel_).Read(std::string(id));
     GRAPEVINE_ASSIGN(const auto& record, own ? store_.Get(MirrorKey(channel_, MirrorRecord::kPending, id)) : own);
     const auto entry = TransientEntry::Decode(record.value_or(""));
     if (*own || !entry) return {};
@@ -338,7 +338,7 @@ class TransientMirror::Updater {
   }
 
   Result<void> RemovePending() {
-    const privatedata::TransientReader pending(source_.private_data, channel_);
+    const privatestore::TransientReader pending(source_.private_data, channel_);
     return Walk(MirrorRecord::kPending, [&](ByteView id) -> Result<void> {
       GRAPEVINE_ASSIGN(const auto& content, pending.Read(std::string(id)));
       return content ? Result<void>() : batch_.Remove(MirrorRecord::kPending, id);
@@ -346,7 +346,7 @@ class TransientMirror::Updater {
   }
 
   Result<void> AddPending() {
-    GRAPEVINE_ASSIGN(const auto& ids, privatedata::ListPushedSets(source_.private_data, channel_));
+    GRAPEVINE_ASSIGN(const auto& ids, privatestore::ListPushedSets(source_.private_data, channel_));
     for (const std::string& id : ids) {
       GRAPEVINE_TRY(CopyPending(id));
     }
@@ -382,7 +382,7 @@ class TransientMirror::Updater {
       if (!block) return {};
       GRAPEVINE_ASSIGN(const auto& sets, imported_.Read(*block));
       for (const auto& [place, rwset] : sets) {
-        GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place)));
+        GRAPEVINE_ASSIGN(const auto& copy, batch_.Read(MirrorRecord::kCommitted, privatestore::PlaceKey(place)));
         if (!copy) mirror_.unvalidated_.insert(*block);
       }
       next = *block + 1;
@@ -398,7 +398,7 @@ class TransientMirror::Updater {
     for (const SetPlace& place : target_.missing) {
       GRAPEVINE_ASSIGN(const auto& held, committed_.Read(place));
       if (!held) mirror_.missing_in_both_.insert(place);
-      if (!held || privatedata::NamedKeyHashes(*held).empty()) continue;
+      if (!held || privatestore::NamedKeyHashes(*held).empty()) continue;
       // The operator was told about a trimmed set before the Fabric peer's turn, and nothing helps any more.
       GRAPEVINE_ASSIGN(const auto& trimmed, store_.Get(MirrorKey(channel_, MirrorRecord::kTrimmed, TrimmedKey(place))));
       if (!trimmed) mirror_.passed_.try_emplace({place.chaincode, place.collection}, place.block);
@@ -411,8 +411,8 @@ class TransientMirror::Updater {
   const MirrorTarget& target_;
   base::KeyValueIndex& store_ = mirror_.store_;
   const std::string& channel_ = mirror_.channel_;
-  privatedata::CommittedStore committed_{source_.private_data, channel_};
-  const privatedata::ImportedSets imported_{source_.private_data, channel_};
+  privatestore::CommittedStore committed_{source_.private_data, channel_};
+  const privatestore::ImportedSets imported_{source_.private_data, channel_};
   MirrorBatch batch_{store_, channel_, source_.read_block};
   std::optional<std::uint64_t> copied_to_;  // The sets from the target's first block up to this one have entries.
 };
@@ -434,4 +434,4 @@ Result<void> TransientMirror::RestorePending(const MirrorSource& source) {
   return Updater(*this, source, {}).RunAfterRepair();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

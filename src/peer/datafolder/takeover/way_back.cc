@@ -15,7 +15,7 @@
 #include "datafolder/takeover/fabric_sets_import.h"
 #include "datafolder/takeover/shared_folder.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 using base::ErrorCode;
 using base::Result;
@@ -41,15 +41,15 @@ std::string RemedyForFabricLedgers(base::FileSystem& files, const std::string& f
          "private data, stop it and remove `ledgersData`, which the next start writes again";
 }
 
-std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::string& channel, base::Logger log) {
-  const auto erase = [&store](const privatedata::KeyRange& keys) { return store.Erase(keys.first, keys.second); };
-  const auto measure = [&store](const privatedata::KeyRange& keys) { return store.SizeOf(keys.first, keys.second); };
+std::unique_ptr<TransientMirror> MakeMirror(runtime::LevelDbIndex& store, const std::string& channel, base::Logger log) {
+  const auto erase = [&store](const privatestore::KeyRange& keys) { return store.Erase(keys.first, keys.second); };
+  const auto measure = [&store](const privatestore::KeyRange& keys) { return store.SizeOf(keys.first, keys.second); };
   return std::make_unique<TransientMirror>(store, erase, measure, channel, std::move(log));
 }
 
 }  // namespace
 
-WayBack::WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<LevelDbIndex> store, base::Logger log)
+WayBack::WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<runtime::LevelDbIndex> store, base::Logger log)
     : files_(files),
       folder_(std::move(folder)),
       store_(std::move(store)),
@@ -61,8 +61,8 @@ Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const st
   // LevelDB would make the folder readable for other users.
   GRAPEVINE_TRY(files.MakeFolder(TransientStoreOf(folder)));
   std::string previous_opening = LastOpeningOf(TransientStoreOf(folder));
-  const auto has_bad_record = HasBadLogRecord(TransientStoreOf(folder));
-  auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
+  const auto has_bad_record = runtime::HasBadLogRecord(TransientStoreOf(folder));
+  auto store = runtime::LevelDbIndex::Open(TransientStoreOf(folder), runtime::LevelDbIndex::Damage::kAsFabric);
   if (!store && store.error().code != ErrorCode::kCorrupt) return std::unexpected(store.error());
   std::unique_ptr<WayBack> way(new WayBack(files, folder, store ? std::move(*store) : nullptr, std::move(log)));
   if (store) {
@@ -165,7 +165,7 @@ void WayBack::ImportLeftOut(const std::string& channel, const MirrorSource& sour
   eraser_.Close();
   const auto sets = [&]() -> Result<std::uint64_t> {
     GRAPEVINE_ASSIGN(const auto& scratch,
-                     FolderDraft::Make(files_, OwnPartOf(folder_) + "/grapevine/import" + kDraftEnd));
+                     runtime::FolderDraft::Make(files_, OwnPartOf(folder_) + "/grapevine/import" + runtime::kDraftEnd));
     GRAPEVINE_ASSIGN(const auto& from, FabricFolder::OpenRunning(files_, folder_, scratch->path()));
     const FabricLedger ledger{
         .channel = channel, .obstacle = {}, .height = theirs.height, .private_height = theirs.private_height};
@@ -260,8 +260,8 @@ Result<void> WayBack::Report() const {
 Result<void> RemoveWayBack(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!IsChannelName(channel) || (!std::filesystem::exists(TransientStoreOf(folder), error) && !error)) return {};
-  GRAPEVINE_ASSIGN(const auto& store, LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(const auto& store, runtime::LevelDbIndex::Open(TransientStoreOf(folder), runtime::LevelDbIndex::Damage::kAsFabric));
   return MakeMirror(*store, channel, {})->Clear();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

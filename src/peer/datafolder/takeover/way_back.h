@@ -18,7 +18,7 @@
 #include "datafolder/takeover/fabric_import.h"
 #include "datafolder/takeover/transient_mirror.h"
 
-namespace grapevine::runtime {
+namespace grapevine::datafolder {
 
 // Any thread. The Fabric peer must not run meanwhile. `files` and the log's sink must outlive it.
 class WayBack {
@@ -57,7 +57,7 @@ class WayBack {
     std::string obstacle;  // It says why the Fabric peer does not have the channel, if so.
   };
 
-  WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<LevelDbIndex> store, base::Logger log);
+  WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<runtime::LevelDbIndex> store, base::Logger log);
   // A damaged transient store is left alone, so that it does not stop the node's own private data.
   bool is_mirroring() const { return store_ != nullptr && !store_->is_damaged(); }
   void NoteStoreError(const base::Error& error);
@@ -67,7 +67,7 @@ class WayBack {
 
   base::FileSystem& files_;
   const std::string folder_;
-  const std::unique_ptr<LevelDbIndex> store_;  // It is null if it does not open.
+  const std::unique_ptr<runtime::LevelDbIndex> store_;  // It is null if it does not open.
   const base::Logger log_;
   std::string previous_opening_;                          // Only Open sets it.
   std::mutex preparing_;                                  // It guards the next two, and is locked before mutex_.
@@ -84,4 +84,4 @@ class WayBack {
 // Removes the copy of a channel's private data from a shared folder in which neither peer runs. Blocks on the disk.
 base::Result<void> RemoveWayBack(const std::string& folder, const std::string& channel);
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::datafolder

@@ -23,11 +23,11 @@ constexpr int kComparisonPauses = 19;
 // A peer that answers slowly on purpose delays the next round by no more than this.
 constexpr base::Duration kMaxComparisonPause = std::chrono::minutes(10);
 
-std::string NameOfCompared(const gossip::Peer& peer) {
+std::string NameOfCompared(const spreading::Peer& peer) {
   return fmt::format("{} of {}", peer.endpoint, peer.organization);
 }
 
-std::string DescribeStateDifference(const gossip::Peer& peer, const StateDifference& difference) {
+std::string DescribeStateDifference(const spreading::Peer& peer, const StateDifference& difference) {
   return fmt::format("{} has another world state from block {} on: {}", NameOfCompared(peer), difference.block,
                      difference.description);
 }
@@ -36,7 +36,7 @@ std::string DescribeStateDifference(const gossip::Peer& peer, const StateDiffere
 
 class AgreementCheck::Rounds {
  public:
-  Rounds(base::Environment environment, channel::GossipService& gossip, follower::Follower& follower,
+  Rounds(base::Environment environment, channel::GossipService& gossip, committer::Committer& committer,
          std::string channel, AgreementConfig config);
   ~Rounds();
   Rounds(const Rounds&) = delete;
@@ -65,7 +65,7 @@ class AgreementCheck::Rounds {
 
   base::Environment environment_;
   channel::GossipService& gossip_;
-  follower::Follower& follower_;
+  committer::Committer& committer_;
   const std::string channel_;
   const AgreementConfig config_;
   base::Gauge& agreed_block_;
@@ -100,10 +100,10 @@ class AgreementCheck::Rounds {
 };
 
 AgreementCheck::Rounds::Rounds(base::Environment environment, channel::GossipService& gossip,
-                               follower::Follower& follower, std::string channel, AgreementConfig config)
+                               committer::Committer& committer, std::string channel, AgreementConfig config)
     : environment_(std::move(environment)),
       gossip_(gossip),
-      follower_(follower),
+      committer_(committer),
       channel_(std::move(channel)),
       config_(config),
       agreed_block_(environment_.metrics.GetGauge("grapevine_state_agreed_block",
@@ -119,7 +119,7 @@ AgreementCheck::Rounds::Rounds(base::Environment environment, channel::GossipSer
       gossip_.dispatcher().Register<wire::StateResponse>(channel_, [this](const comm::ReceivedMessagePtr& message) {
         if (comparison_ && statetransfer::IsComparisonNonce(message->message().nonce)) comparison_->Answered(*message);
       });
-  growth_ = follower_.OnGrowth([this] { Grown(); });
+  growth_ = committer_.OnGrowth([this] { Grown(); });
   if (channel::Channel* joined = gossip_.FindChannel(channel_)) {
     heights_ =
         joined->OnPeerHeight([this](const wire::PkiId& peer, std::uint64_t height) { PeerHasGrown(peer, height); });
@@ -136,9 +136,9 @@ AgreementCheck::Rounds::~Rounds() {
 
 // Returns 0 if there is no block to compare.
 std::uint64_t AgreementCheck::Rounds::NewestBlock() const {
-  const std::uint64_t newest = std::max<std::uint64_t>(follower_.height(), 1) - 1;
+  const std::uint64_t newest = std::max<std::uint64_t>(committer_.height(), 1) - 1;
   const std::uint64_t due = newest - newest % config_.interval_blocks;
-  return due >= follower_.first_block() ? due : 0;
+  return due >= committer_.first_block() ? due : 0;
 }
 
 void AgreementCheck::Rounds::Grown() {
@@ -230,7 +230,7 @@ void AgreementCheck::Rounds::AskNext() {
   peer.asked_at = environment_.executor.Now();
   peer.last_question = {.first_new = first_new_, .block = std::min(block_, peer.height - 1), .disputed = differing};
   comparison_ = std::make_unique<PeerComparison>(
-      PeerComparison::Parts{environment_, gossip_, follower_, channel_, config_}, peer.address, peer.results,
+      PeerComparison::Parts{environment_, gossip_, committer_, channel_, config_}, peer.address, peer.results,
       peer.last_question,
       [this, &peer, before = peer.results](ComparisonOutcome outcome) { Compared(peer, outcome, before); });
 }
@@ -278,10 +278,10 @@ void AgreementCheck::Rounds::EndRound() {
 
 // ---- Alarms and disputes
 
-// Returns the block of a dispute that the follower has read from the note, and that no vote has replaced; else 0.
+// Returns the block of a dispute that the committer has read from the note, and that no vote has replaced; else 0.
 std::uint64_t AgreementCheck::Rounds::RememberedBlock() const {
-  const bool is_remembered = follower_.first_disputed() != UINT64_MAX && vote_.state != AgreementState::kDisputed;
-  return is_remembered ? follower_.first_disputed() : 0;
+  const bool is_remembered = committer_.first_disputed() != UINT64_MAX && vote_.state != AgreementState::kDisputed;
+  return is_remembered ? committer_.first_disputed() : 0;
 }
 
 // A peer of the own organisation does not settle a remembered dispute, because it often has the same wrong setting.
@@ -313,14 +313,14 @@ void AgreementCheck::Rounds::ApplyVote() {
     }));
     base::MarkRecovery("peer-outvoted");
     const std::string dispute = explain("this peer is outvoted, and refuses applications");
-    follower_.SetDispute(dispute, vote_.difference.block);
+    committer_.SetDispute(dispute, vote_.difference.block);
     if (before != AgreementState::kDisputed) environment_.log.Error("channel {}: {}", channel_, dispute);
   } else if (before == AgreementState::kDisputed || (remembered != 0 && IsSettled(remembered))) {
     base::MarkRecovery("dispute-ended");
-    follower_.SetDispute({});
+    committer_.SetDispute({});
     environment_.log.Info("channel {}: the dispute is over, and this peer serves again", channel_);
   }
-  const bool serves = follower_.first_disputed() == UINT64_MAX;
+  const bool serves = committer_.first_disputed() == UINT64_MAX;
   trouble_ = serves && vote_.state == AgreementState::kAlarm ? explain("this peer goes on serving") : "";
   disputed_.Set(serves ? 0 : 1);
   WriteDisputeNote();
@@ -328,18 +328,18 @@ void AgreementCheck::Rounds::ApplyVote() {
 
 // One write runs at a time. After a failure, the next round tries again.
 void AgreementCheck::Rounds::WriteDisputeNote() {
-  const std::uint64_t block = follower_.first_disputed();
+  const std::uint64_t block = committer_.first_disputed();
   if (is_writing_note_ || block == noted_block_) return;
   is_writing_note_ = true;
   note_ = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [blocks = follower_.ledger().reader(), block] {
-        return blocks.WriteNote(follower::kDisputeNote, block == UINT64_MAX ? "" : std::to_string(block));
+      [blocks = committer_.ledger().reader(), block] {
+        return blocks.WriteNote(committer::kDisputeNote, block == UINT64_MAX ? "" : std::to_string(block));
       },
       [this, block](const base::Result<void>& written) {
         is_writing_note_ = false;
         if (!written) {
-          return environment_.log.Warn("channel {}: {} is not written: {}", channel_, follower::kDisputeNote,
+          return environment_.log.Warn("channel {}: {} is not written: {}", channel_, committer::kDisputeNote,
                                        written.error().message);
         }
         noted_block_ = block;
@@ -348,9 +348,9 @@ void AgreementCheck::Rounds::WriteDisputeNote() {
 }
 
 bool AgreementCheck::Rounds::DismissDispute() {
-  if (follower_.first_disputed() == UINT64_MAX) return false;
-  while (follower_.first_disputed() != UINT64_MAX) {
-    const std::uint64_t block = follower_.first_disputed();
+  if (committer_.first_disputed() == UINT64_MAX) return false;
+  while (committer_.first_disputed() != UINT64_MAX) {
+    const std::uint64_t block = committer_.first_disputed();
     environment_.log.Warn("channel {}: the operator dismisses the dispute about block {}", channel_, block);
     dismissed_.insert(block);
     ApplyVote();
@@ -359,8 +359,8 @@ bool AgreementCheck::Rounds::DismissDispute() {
 }
 
 AgreementCheck::AgreementCheck(base::Environment environment, channel::GossipService& gossip,
-                               follower::Follower& follower, std::string channel, AgreementConfig config)
-    : rounds_(std::make_unique<Rounds>(std::move(environment), gossip, follower, std::move(channel), config)) {}
+                               committer::Committer& committer, std::string channel, AgreementConfig config)
+    : rounds_(std::make_unique<Rounds>(std::move(environment), gossip, committer, std::move(channel), config)) {}
 AgreementCheck::~AgreementCheck() = default;
 
 const std::optional<Agreement>& AgreementCheck::last() const { return rounds_->last(); }

@@ -42,14 +42,14 @@ struct Agreement {
 // asks the next peer in turn for the newest block, and further peers if that one differs or cannot tell.
 //
 // Any difference raises an alarm. While other organisations outvote this peer, the channel is in dispute: the peer
-// refuses applications from that block on (Follower::SetDispute). A note beside the blocks keeps the dispute after a
+// refuses applications from that block on (Committer::SetDispute). A note beside the blocks keeps the dispute after a
 // restart, until a peer of another organisation confirms that block.
 // docs/operate/disputes.md#agreement-with-other-peers has the rules.
 class AgreementCheck {
  public:
-  // `gossip` must have joined the channel. It and `follower`, which validates the channel's blocks, must outlive the
+  // `gossip` must have joined the channel. It and `committer`, which validates the channel's blocks, must outlive the
   // check.
-  AgreementCheck(base::Environment environment, channel::GossipService& gossip, follower::Follower& follower,
+  AgreementCheck(base::Environment environment, channel::GossipService& gossip, committer::Committer& committer,
                  std::string channel, AgreementConfig config);
   ~AgreementCheck();
   AgreementCheck(const AgreementCheck&) = delete;

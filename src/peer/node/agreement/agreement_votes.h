@@ -13,7 +13,7 @@
 namespace grapevine::node {
 
 struct ComparedPeer {
-  gossip::Peer address{};
+  spreading::Peer address{};
   std::uint64_t height = 0;  // 0 if gossip no longer lists it in the channel
   PeerComparison::Question last_question{};
   base::SteadyTime asked_at{};
@@ -37,7 +37,7 @@ struct AgreementVote {
   AgreementState state = AgreementState::kAgreed;
   // These describe the difference that is nearest to outvoting this peer. The block is 0 in the state kAgreed.
   StateDifference difference{};
-  gossip::Peer dissenter{};
+  spreading::Peer dissenter{};
 };
 
 // This peer is outvoted if the organisations with one same other result outnumber those that confirm it. Its own always

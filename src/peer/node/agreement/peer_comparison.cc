@@ -39,7 +39,7 @@ const char* ComparisonLabel(ComparisonOutcome outcome) {
   return kLabels.at(std::to_underlying(outcome));
 }
 
-PeerComparison::PeerComparison(const Parts& parts, gossip::Peer peer, PeerResults& results, const Question& question,
+PeerComparison::PeerComparison(const Parts& parts, spreading::Peer peer, PeerResults& results, const Question& question,
                                Done done)
     : parts_(parts), peer_(std::move(peer)), results_(results), question_(question), done_(std::move(done)) {
   if (results_.difference) {
@@ -55,7 +55,7 @@ void PeerComparison::Fetch(std::uint64_t number, Fetched next) {
   fetched_ = {};
   fetched_.number = number;
   next_ = next;
-  step_ = parts_.follower.ReadBlock(number, [this](base::Result<base::Bytes> block) {
+  step_ = parts_.committer.ReadBlock(number, [this](base::Result<base::Bytes> block) {
     if (block) fetched_.own_hash = CommitHashIn(*block);
     if (fetched_.own_hash.empty()) return End(ComparisonOutcome::kNoHashHere);
     Request(std::move(*block));
@@ -131,7 +131,7 @@ void PeerComparison::NewestFetched(const std::optional<Versions>& versions) {
   upper_ = *versions;
   if (!results_.other_hashes.empty()) return CompareCodes(question_.first_new);
   // Block 0 has no commit hash, and is the same for all.
-  lower_ = std::max<std::uint64_t>(parts_.follower.first_block(), 1) - 1;
+  lower_ = std::max<std::uint64_t>(parts_.committer.first_block(), 1) - 1;
   is_lower_equal_ = lower_ == 0;
   results_ = {};
   Search();
@@ -184,7 +184,7 @@ void PeerComparison::Classify() {
 
 void PeerComparison::CompareCodes(std::uint64_t first) {
   const std::uint64_t end = question_.block + 1;
-  first = std::max<std::uint64_t>({first, end - std::min(end, kMaxCodeBlocks), parts_.follower.first_block(), 1});
+  first = std::max<std::uint64_t>({first, end - std::min(end, kMaxCodeBlocks), parts_.committer.first_block(), 1});
   first = std::min(first, question_.block);
   for (std::uint64_t number = first; number < end; ++number) code_blocks_.push_back(number);
   if (question_.disputed != 0 && question_.disputed < first) code_blocks_.push_front(question_.disputed);

@@ -61,7 +61,7 @@ class PeerComparison {
   struct Parts {
     const base::Environment& environment;
     channel::GossipService& gossip;
-    const follower::Follower& follower;
+    const committer::Committer& committer;
     const std::string& channel;
     const AgreementConfig& config;
   };
@@ -74,7 +74,7 @@ class PeerComparison {
   using Done = std::function<void(ComparisonOutcome outcome)>;
 
   // `results` is borrowed, and is updated.
-  PeerComparison(const Parts& parts, gossip::Peer peer, PeerResults& results, const Question& question, Done done);
+  PeerComparison(const Parts& parts, spreading::Peer peer, PeerResults& results, const Question& question, Done done);
 
   // Takes a state response that has the nonce of a comparison.
   void Answered(const comm::ReceivedMessage& message);
@@ -111,7 +111,7 @@ class PeerComparison {
   void End(ComparisonOutcome outcome);
 
   const Parts parts_;
-  const gossip::Peer peer_;
+  const spreading::Peer peer_;
   PeerResults& results_;
   const Question question_;
   Done done_;

@@ -31,7 +31,7 @@ void LogChanges(const base::Logger& log, const std::string& channel, const Invoc
   }
 }
 
-Result<ChannelPackages> ListChannelPackages(const follower::JudgedBlocks& blocks, const std::string& organization,
+Result<ChannelPackages> ListChannelPackages(const committer::ValidatedBlocks& blocks, const std::string& organization,
                                             const chaincode::PackageList& installed,
                                             const InvocableChaincodes& invocable) {
   GRAPEVINE_ASSIGN(const auto& defined, blocks.Chaincodes());
@@ -48,16 +48,16 @@ Result<ChannelPackages> ListChannelPackages(const follower::JudgedBlocks& blocks
 }  // namespace
 
 ChannelChaincodes::ChannelChaincodes(const base::Environment& environment, Parts parts, std::string channel,
-                                     follower::Follower& follower, privatedata::PrivateData* private_data,
+                                     committer::Committer& committer, privatedata::PrivateData* private_data,
                                      Advertiser advertise)
     : environment_(base::WithLogger(environment, "lifecycle", channel)),
       parts_(std::move(parts)),
       channel_(std::move(channel)),
-      follower_(follower),
+      committer_(committer),
       advertise_(std::move(advertise)),
-      growth_(follower.OnGrowth([this] { Look(); })) {
-  if (follower.database() == state::StateDatabase::kCouchDb) {
-    indexes_ = std::make_unique<ChannelIndexes>(environment_, parts_.packages, follower, private_data);
+      growth_(committer.OnGrowth([this] { Look(); })) {
+  if (committer.database() == state::StateDatabase::kCouchDb) {
+    indexes_ = std::make_unique<ChannelIndexes>(environment_, parts_.packages, committer, private_data);
   }
   Look();
 }
@@ -70,7 +70,7 @@ std::shared_ptr<const endorsement::PackageIndexes> ChannelChaincodes::FindIndexe
 
 void ChannelChaincodes::Look() {
   changed_ = looking_;
-  const Sources sources{follower_.shown().definitions, follower_.shown().config, parts_.packages.list()};
+  const Sources sources{committer_.shown().definitions, committer_.shown().config, parts_.packages.list()};
   if (looking_ || sources_ == sources) return;
   looking_ = true;
   sources_.reset();
@@ -81,7 +81,7 @@ void ChannelChaincodes::Look() {
   };
   pending_ = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [blocks = follower_.shown_blocks(), config = sources.config, organization = parts_.organization,
+      [blocks = committer_.shown_blocks(), config = sources.config, organization = parts_.organization,
        has_indexes = indexes_ != nullptr, packages = sources.packages]() -> Result<Listed> {
         if (blocks.state() == nullptr || config == nullptr) {
           return base::Fail(ErrorCode::kUnavailable, "the world state is being built");

@@ -37,9 +37,9 @@ class ChannelChaincodes {
   // Tells the other peers which chaincodes can be executed here.
   using Advertiser = std::function<void(std::vector<wire::Chaincode>)>;
 
-  // `follower`, whose height is not 0, and `private_data`, which may be null, are borrowed and must outlive it.
+  // `committer`, whose height is not 0, and `private_data`, which may be null, are borrowed and must outlive it.
   ChannelChaincodes(const base::Environment& environment, Parts parts, std::string channel,
-                    follower::Follower& follower, privatedata::PrivateData* private_data, Advertiser advertise);
+                    committer::Committer& committer, privatedata::PrivateData* private_data, Advertiser advertise);
   ~ChannelChaincodes();
   ChannelChaincodes(const ChannelChaincodes&) = delete;
   ChannelChaincodes& operator=(const ChannelChaincodes&) = delete;
@@ -59,7 +59,7 @@ class ChannelChaincodes {
  private:
   // A look finds the same chaincodes while these stay the same.
   struct Sources {
-    std::shared_ptr<const follower::DefinitionsVersion> definitions;
+    std::shared_ptr<const committer::DefinitionsVersion> definitions;
     msp::ChannelConfigPtr config;
     std::shared_ptr<const chaincode::PackageList> packages;
 
@@ -71,7 +71,7 @@ class ChannelChaincodes {
   const base::Environment environment_;
   const Parts parts_;
   const std::string channel_;
-  const follower::Follower& follower_;
+  const committer::Committer& committer_;
   const Advertiser advertise_;
   std::optional<InvocableChaincodes> invocable_;
   std::string trouble_;   // why the last look has failed

@@ -48,8 +48,8 @@ void ChannelIndexes::Continue() {
 }
 
 void ChannelIndexes::KeepIndexes() {
-  std::vector<follower::IndexedFields> wanted;
-  std::vector<privatedata::IndexedCollection> wanted_private;
+  std::vector<committer::IndexedFields> wanted;
+  std::vector<privatestore::IndexedCollection> wanted_private;
   const auto add = [&](const std::string& chaincode, const std::string& package_id) {
     if (!indexes_.contains(package_id)) {  // These elements keep what the chaincode has.
       wanted.push_back({.chaincode = chaincode, .columns = {}});
@@ -71,7 +71,7 @@ void ChannelIndexes::KeepIndexes() {
     add(chaincode, packages.executed);
     if (!packages.next.empty()) add(chaincode, packages.next);
   }
-  follower_.KeepIndexes(std::move(wanted));
+  committer_.KeepIndexes(std::move(wanted));
   if (private_data_ != nullptr) private_data_->KeepIndexes(std::move(wanted_private));
 }
 

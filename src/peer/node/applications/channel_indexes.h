@@ -1,4 +1,4 @@
-// Tells the follower and the private data of a channel which indexes to keep: those of the packages that are executed
+// Tells the committer and the private data of a channel which indexes to keep: those of the packages that are executed
 // there, or approved to be executed next. A chaincode whose package is not known keeps the indexes that it has.
 #pragma once
 
@@ -26,13 +26,13 @@ struct ChaincodePackages {
 };
 using ChannelPackages = std::map<std::string, ChaincodePackages>;
 
-// One executor. The packages, the follower and the private data, which may be null, must outlive it. A package that
+// One executor. The packages, the committer and the private data, which may be null, must outlive it. A package that
 // cannot be read is logged, and tried again.
 class ChannelIndexes {
  public:
-  ChannelIndexes(base::Environment environment, chaincode::InstalledPackages& packages, follower::Follower& follower,
+  ChannelIndexes(base::Environment environment, chaincode::InstalledPackages& packages, committer::Committer& committer,
                  privatedata::PrivateData* private_data)
-      : environment_(std::move(environment)), packages_(packages), follower_(follower), private_data_(private_data) {}
+      : environment_(std::move(environment)), packages_(packages), committer_(committer), private_data_(private_data) {}
 
   // Takes the packages of every chaincode that the channel defines. It does nothing if they have not changed.
   void SetPackages(ChannelPackages chaincodes);
@@ -40,14 +40,14 @@ class ChannelIndexes {
   std::shared_ptr<const endorsement::PackageIndexes> Find(const std::string& chaincode) const;
 
  private:
-  // Reads the next package that is not known, or tells the follower if all are.
+  // Reads the next package that is not known, or tells the committer if all are.
   void Continue();
   void KeepIndexes();
   void Parse(const std::string& package_id, base::Result<std::string> package);
 
   const base::Environment environment_;
   chaincode::InstalledPackages& packages_;
-  follower::Follower& follower_;
+  committer::Committer& committer_;
   privatedata::PrivateData* const private_data_;
   std::optional<ChannelPackages> chaincodes_;
   endorsement::KnownIndexes indexes_;

@@ -1,4 +1,4 @@
-// Makes a channel's view show what its follower shows.
+// Makes a channel's view show what its committer shows.
 #pragma once
 
 #include <optional>
@@ -9,11 +9,11 @@
 
 namespace grapevine::node {
 
-// The result borrows the follower. Without `private_data`, the view's states have no private values.
-follower::ChannelView::Sources SourcesOf(const follower::Follower& follower,
-                                         std::optional<privatedata::CommittedReader> private_data);
+// The result borrows the committer. Without `private_data`, the view's states have no private values.
+committer::ChannelView::Sources SourcesOf(const committer::Committer& committer,
+                                         std::optional<privatestore::CommittedReader> private_data);
 
-// Moves the view on to the follower's height. Returns false, and leaves it, while the follower rebuilds its state.
-bool MoveToShown(follower::ChannelView& view, const follower::Follower& follower);
+// Moves the view on to the committer's height. Returns false, and leaves it, while the committer rebuilds its state.
+bool MoveToShown(committer::ChannelView& view, const committer::Committer& committer);
 
 }  // namespace grapevine::node

@@ -21,28 +21,28 @@ constexpr std::uint64_t kMaxPrivateRunBlocks = 256;
 // Reads the sets that the requester may see, until they fill a run. Runs on a worker.
 Result<std::vector<HeldPrivateBlocks::Sets>> ReadSetsOfRun(const msp::SignedData& request,
                                                            const msp::ChannelConfigPtr& config,
-                                                           const privatedata::CommittedReader& reader,
-                                                           follower::JudgedState& chain, std::uint64_t first,
+                                                           const privatestore::CommittedReader& reader,
+                                                           committer::StateView& chain, std::uint64_t first,
                                                            std::uint64_t end) {
   std::map<std::string, bool> memberships;  // by policy
-  const privatedata::IsMemberBy is_member = [&](const std::string& policy) {
+  const privatestore::IsMemberBy is_member = [&](const std::string& policy) {
     const auto [known, is_new] = memberships.try_emplace(policy);
     if (!is_new) return known->second;
     const auto made = msp::MakeSignaturePolicy(policy, msp::MspManagerPtr(config, &config->msp_manager()));
     known->second = made && (*made)->EvaluateSigners(validation::SignersOfRequest(config->msp_manager(), request));
     return known->second;
   };
-  return privatedata::ReadVisibleRun(reader, chain, first, end, ledger::kRunBytes, is_member);
+  return privatestore::ReadVisibleRun(reader, chain, first, end, ledger::kRunBytes, is_member);
 }
 
 }  // namespace
 
 HeldPrivateBlocks::HeldPrivateBlocks(base::Environment environment, privatedata::PrivateData& data,
-                                     const follower::Follower& follower, follower::GetJudgedState chain,
+                                     const committer::Committer& committer, committer::GetStateView chain,
                                      const HeldPrivateBlocksConfig& config)
     : environment_(std::move(environment)),
       data_(data),
-      follower_(follower),
+      committer_(committer),
       chain_(std::move(chain)),
       config_(config) {
   data_.OnChange(lifetime_.Guard([this] { Changed(); }));
@@ -72,8 +72,8 @@ HeldPrivateBlocks::ReadRun HeldPrivateBlocks::PrepareRun(std::uint64_t first, co
 
 HeldPrivateBlocks::ReadRun HeldPrivateBlocks::MakeJob(std::uint64_t first, std::uint64_t end,
                                                       const msp::SignedData& request) const {
-  return [request, config = follower_.stored_config() ? follower_.stored_config() : follower_.config(),
-          reader = data_.reader().PinnedAt(follower_.shown().height), chain = chain_(), first,
+  return [request, config = committer_.stored_config() ? committer_.stored_config() : committer_.config(),
+          reader = data_.reader().PinnedAt(committer_.shown().height), chain = chain_(), first,
           end](std::uint64_t last) -> Result<std::vector<Sets>> {
     if (config == nullptr || chain == nullptr) {
       return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");

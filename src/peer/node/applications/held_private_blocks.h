@@ -20,11 +20,11 @@ struct HeldPrivateBlocksConfig {
 // One channel. Borrows everything but the environment. One executor.
 class HeldPrivateBlocks final : public services::PrivateBlocks {
  public:
-  HeldPrivateBlocks(base::Environment environment, privatedata::PrivateData& data, const follower::Follower& follower,
-                    follower::GetJudgedState chain, const HeldPrivateBlocksConfig& config = {});
+  HeldPrivateBlocks(base::Environment environment, privatedata::PrivateData& data, const committer::Committer& committer,
+                    committer::GetStateView chain, const HeldPrivateBlocksConfig& config = {});
 
   // What is there in detail. Any thread, as long as the data folder is there.
-  privatedata::CommittedReader reader() const { return data_.reader(); }
+  privatestore::CommittedReader reader() const { return data_.reader(); }
 
   base::Handle Read(std::uint64_t block, msp::SignedData request,
                     std::move_only_function<void(base::Result<Sets>)> done) override;
@@ -50,8 +50,8 @@ class HeldPrivateBlocks final : public services::PrivateBlocks {
 
   base::Environment environment_;
   privatedata::PrivateData& data_;
-  const follower::Follower& follower_;
-  follower::GetJudgedState chain_;
+  const committer::Committer& committer_;
+  committer::GetStateView chain_;
   HeldPrivateBlocksConfig config_;
   std::map<std::uint64_t, Reading> readings_;
   std::uint64_t next_id_ = 0;

@@ -10,7 +10,7 @@
 
 namespace grapevine::node {
 
-using privatedata::CollectionName;
+using privatestore::CollectionName;
 
 namespace {
 
@@ -26,10 +26,10 @@ std::vector<CollectionName> ListCollectionsWithGaps(const privatedata::PrivateDa
 }  // namespace
 
 IncompleteCollections::IncompleteCollections(base::Environment environment, privatedata::PrivateData& data,
-                                             const follower::Follower& follower, std::string channel)
+                                             const committer::Committer& committer, std::string channel)
     : environment_(std::move(environment)),
       data_(data),
-      follower_(follower),
+      committer_(committer),
       channel_(std::move(channel)),
       changes_(data.Observe([this] { CheckLater(); })) {}
 
@@ -41,14 +41,14 @@ void IncompleteCollections::CheckLater() {
 
 void IncompleteCollections::Check() {
   is_planned_ = false;
-  if (is_checking_ || data_.gathered_to() < follower_.shown().height) return CheckLater();
+  if (is_checking_ || data_.gathered_to() < committer_.shown().height) return CheckLater();
   is_checking_ = true;
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [sets = data_.reader().PinnedAt(follower_.shown().height), shown = follower_.shown_blocks(),
+      [sets = data_.reader().PinnedAt(committer_.shown().height), shown = committer_.shown_blocks(),
        names = ListCollectionsWithGaps(data_)] {
         const auto state = shown.AtOneMoment();
-        return state ? privatedata::FindIncomplete(sets, *state, names) : std::unexpected(state.error());
+        return state ? privatestore::FindIncomplete(sets, *state, names) : std::unexpected(state.error());
       },
       [this](base::Result<std::set<CollectionName>> found) {
         is_checking_ = false;

@@ -11,7 +11,7 @@
 
 namespace grapevine::node {
 
-// It borrows the private data and the follower. Use it on their executor. A check that fails changes nothing, because
+// It borrows the private data and the committer. Use it on their executor. A check that fails changes nothing, because
 // the stores report their own failures.
 class IncompleteCollections {
  public:
@@ -19,7 +19,7 @@ class IncompleteCollections {
   static constexpr base::Duration kCheckInterval = std::chrono::seconds(5);
 
   IncompleteCollections(base::Environment environment, privatedata::PrivateData& data,
-                        const follower::Follower& follower, std::string channel);
+                        const committer::Committer& committer, std::string channel);
   IncompleteCollections(const IncompleteCollections&) = delete;
   IncompleteCollections& operator=(const IncompleteCollections&) = delete;
 
@@ -29,13 +29,13 @@ class IncompleteCollections {
  private:
   void CheckLater();
   void Check();
-  void Report(std::set<privatedata::CollectionName> found);
+  void Report(std::set<privatestore::CollectionName> found);
 
   base::Environment environment_;
   privatedata::PrivateData& data_;
-  const follower::Follower& follower_;
+  const committer::Committer& committer_;
   const std::string channel_;
-  std::set<privatedata::CollectionName> found_;
+  std::set<privatestore::CollectionName> found_;
   std::string trouble_;
   bool is_planned_ = false;
   base::Handle timer_;

@@ -30,7 +30,7 @@ bool ArrivalSurvey::IsForeign(const wire::PkiId& peer) const {
 
 // One member after the other, so that the questions to many cost no more than those to a few.
 void ArrivalSurvey::AskNext() {
-  const std::vector<gossip::Peer>& peers = parts_.gossip.Peers();
+  const std::vector<spreading::Peer>& peers = parts_.gossip.Peers();
   const std::size_t count = std::min(peers.size(), config_.max_peers);
   const base::Duration pause = config_.interval / static_cast<std::int64_t>(std::max<std::size_t>(count, 1));
   next_ = environment_.executor.After(std::max(pause, config_.least_pause), [this] { AskNext(); });
@@ -38,11 +38,11 @@ void ArrivalSurvey::AskNext() {
     place_ = 0;
     const std::span asked_now(peers.data(), count);
     std::erase_if(asked_, [&](const auto& entry) {
-      return std::ranges::find(asked_now, entry.first, &gossip::Peer::pki_id) == asked_now.end();
+      return std::ranges::find(asked_now, entry.first, &spreading::Peer::pki_id) == asked_now.end();
     });
   }
   if (count == 0) return;
-  const gossip::Peer& peer = peers[place_++];
+  const spreading::Peer& peer = peers[place_++];
   Asked& asked = asked_[peer.pki_id];
   if (asked.is_busy || asked.is_foreign || asked.is_silent || peer.endpoint.empty()) return;
   if (environment_.executor.Now() < asked.not_before) return;
@@ -54,7 +54,7 @@ void ArrivalSurvey::AskNext() {
   }
 }
 
-void ArrivalSurvey::Connect(const gossip::Peer& peer, Asked& asked) {
+void ArrivalSurvey::Connect(const spreading::Peer& peer, Asked& asked) {
   const wire::PkiId id = peer.pki_id;
   asked.step = parts_.transport.Dial(
       peer.endpoint, config_.timeout, [this, id](base::Result<std::unique_ptr<base::Connection>> connection) {

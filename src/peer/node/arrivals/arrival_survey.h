@@ -70,7 +70,7 @@ class ArrivalSurvey {
   };
 
   void AskNext();
-  void Connect(const gossip::Peer& peer, Asked& asked);
+  void Connect(const spreading::Peer& peer, Asked& asked);
   void Ask(wire::PkiId id);  // by value, as below: the caller's goes with the step that has ended
   void Answered(wire::PkiId id, base::SteadyTime began, const base::UnaryResult& result);
   void Compare(Asked& asked, base::SteadyTime began, base::SteadyTime theirs) const;

@@ -20,8 +20,8 @@ bool IsRefusedUpdate(const base::Error& error) { return error.cause == base::Err
 
 }  // namespace
 
-BlockCommitter::BlockCommitter(base::Environment environment, msp::MessageCrypto& crypto, ledger::Ledger& ledger,
-                               BlockCommitterConfig config, Observers observers)
+BlockAppender::BlockAppender(base::Environment environment, msp::MessageCrypto& crypto, ledger::Ledger& ledger,
+                               BlockAppenderConfig config, Observers observers)
     : environment_(std::move(environment)),
       crypto_(crypto),
       ledger_(ledger),
@@ -37,7 +37,7 @@ BlockCommitter::BlockCommitter(base::Environment environment, msp::MessageCrypto
       next_(ledger.height()),
       last_hash_(ledger.current_hash()) {}
 
-base::Handle BlockCommitter::Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin origin, Verdict done) {
+base::Handle BlockAppender::Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin origin, Verdict done) {
   if (origin == BlockOrigin::kGossip) return VerifyAtOnce(number, std::move(block), std::move(done));
   auto offer = std::make_shared<Verdict>(std::move(done));
   base::Handle handle([offer] { *offer = nullptr; });
@@ -63,7 +63,7 @@ base::Handle BlockCommitter::Offer(std::uint64_t number, msp::Block block, ledge
   return handle;
 }
 
-base::Handle BlockCommitter::VerifyAtOnce(std::uint64_t number, msp::Block block, Verdict done) {
+base::Handle BlockAppender::VerifyAtOnce(std::uint64_t number, msp::Block block, Verdict done) {
   auto offer = std::make_shared<Verdict>(std::move(done));
   const std::uint64_t id = ++last_gossip_verification_;
   const msp::Block held = std::move(block);
@@ -81,7 +81,7 @@ base::Handle BlockCommitter::VerifyAtOnce(std::uint64_t number, msp::Block block
   return base::Handle([offer = std::move(offer)] { *offer = nullptr; });
 }
 
-void BlockCommitter::KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch) {
+void BlockAppender::KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch) {
   if (number < next_) duplicates_.Add();
   if (number < next_ || number >= limit()) return;
   Candidate* candidate = Place(number, std::move(block), true);
@@ -91,7 +91,7 @@ void BlockCommitter::KeepVerified(std::uint64_t number, msp::Block block, std::u
   Advance();
 }
 
-BlockCommitter::Candidate* BlockCommitter::Place(std::uint64_t number, msp::Block block, bool verified) {
+BlockAppender::Candidate* BlockAppender::Place(std::uint64_t number, msp::Block block, bool verified) {
   Candidates& candidates = pending_[number];
   const auto equal = std::ranges::find(candidates, block, &Candidate::block);
   if (equal != candidates.end()) {
@@ -116,7 +116,7 @@ BlockCommitter::Candidate* BlockCommitter::Place(std::uint64_t number, msp::Bloc
   return &candidates.back();
 }
 
-void BlockCommitter::Advance() {
+void BlockAppender::Advance() {
   GRAPEVINE_INVARIANT(pending_.empty() ? pending_bytes_ == 0
                                        : pending_.begin()->first >= next_ && pending_.rbegin()->first < limit());
   GRAPEVINE_INVARIANT(storing_.empty() == (storing_bytes_ == 0));
@@ -124,7 +124,7 @@ void BlockCommitter::Advance() {
   StartVerifications();
 }
 
-void BlockCommitter::TakeVerified() {
+void BlockAppender::TakeVerified() {
   while (!configuration_ && MayCommitMore()) {
     const auto lowest = pending_.begin();
     if (lowest == pending_.end() || lowest->first != next_) return;
@@ -138,11 +138,11 @@ void BlockCommitter::TakeVerified() {
   }
 }
 
-bool BlockCommitter::MayCommitMore() const {
+bool BlockAppender::MayCommitMore() const {
   return storing_.empty() || (storing_.size() < config_.max_commits && storing_bytes_ < config_.max_commit_bytes);
 }
 
-void BlockCommitter::StartVerifications() {
+void BlockAppender::StartVerifications() {
   if (configuration_) return;
   for (auto& [number, candidates] : pending_) {
     if (number - next_ >= config_.max_verifying) return;
@@ -155,7 +155,7 @@ void BlockCommitter::StartVerifications() {
   }
 }
 
-void BlockCommitter::Verify(std::uint64_t number, Candidate& candidate) {
+void BlockAppender::Verify(std::uint64_t number, Candidate& candidate) {
   candidate.verifying = true;
   candidate.verification = crypto_.VerifyBlock(
       config_.channel, number, candidate.block,
@@ -163,7 +163,7 @@ void BlockCommitter::Verify(std::uint64_t number, Candidate& candidate) {
 }
 
 // Only the first candidate of a number is ever verified here, and it stays the first until the result arrives.
-void BlockCommitter::Verified(std::uint64_t number, std::uint64_t epoch, const base::Result<void>& result) {
+void BlockAppender::Verified(std::uint64_t number, std::uint64_t epoch, const base::Result<void>& result) {
   Candidate& candidate = pending_.at(number).front();
   candidate.verifying = false;
   if (result) {
@@ -179,14 +179,14 @@ void BlockCommitter::Verified(std::uint64_t number, std::uint64_t epoch, const b
 
 // Checks that the block follows the chain. A block that the orderers have signed and that does not would be a fork. It
 // is rejected here, so that the ledger never has to reject a block.
-base::Result<void> BlockCommitter::CheckLink(const Candidate& candidate) const {
+base::Result<void> BlockAppender::CheckLink(const Candidate& candidate) const {
   const base::ByteView previous = candidate.block.view()->header.previous_hash;  // A verified block can be parsed.
   if (previous == last_hash_) return {};
   return base::Fail(ErrorCode::kInvalid, "it follows a block with header hash {}, the chain here ends with {}",
                     base::ToHex(previous), base::ToHex(last_hash_));
 }
 
-void BlockCommitter::Take(const Candidate& candidate) {
+void BlockAppender::Take(const Candidate& candidate) {
   GRAPEVINE_INVARIANT(candidate.verified_under == epoch_ && !configuration_);
   GRAPEVINE_INVARIANT(candidate.block.view()->header.number == next_);
   const std::uint64_t number = next_++;
@@ -208,7 +208,7 @@ void BlockCommitter::Take(const Candidate& candidate) {
 }
 
 // Rejects the first candidate for the next block number.
-void BlockCommitter::Refuse(const base::Error& error) {
+void BlockAppender::Refuse(const base::Error& error) {
   const auto lowest = pending_.begin();
   Candidate refused = std::move(lowest->second.front());
   lowest->second.pop_front();
@@ -224,7 +224,7 @@ void BlockCommitter::Refuse(const base::Error& error) {
   if (refused.origin == BlockOrigin::kGossip && observers_.refused) observers_.refused(next_);
 }
 
-void BlockCommitter::Resolve(Candidate& candidate, const base::Result<void>& result) {
+void BlockAppender::Resolve(Candidate& candidate, const base::Result<void>& result) {
   if (candidate.offers.empty()) return;
   environment_.executor.Post(lifetime_.Guard([offers = std::move(candidate.offers), result]() mutable {
     for (const auto& offer : offers) {
@@ -233,7 +233,7 @@ void BlockCommitter::Resolve(Candidate& candidate, const base::Result<void>& res
   }));
 }
 
-void BlockCommitter::Written(std::uint64_t number, const base::Bytes& block) {
+void BlockAppender::Written(std::uint64_t number, const base::Bytes& block) {
   GRAPEVINE_INVARIANT(number < ledger_.height() && number + storing_.size() == next_);
   storing_.pop_front();
   storing_bytes_ -= block.size();

@@ -1,6 +1,6 @@
 // The single entry point for a channel's blocks. It takes them in any order from the ordering service, gossip and state
 // transfer, verifies them, and appends them to the ledger in order. Transactions are validated later, by
-// follower::Follower.
+// committer::Committer.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@
 
 namespace grapevine::node {
 
-struct BlockCommitterConfig {
+struct BlockAppenderConfig {
   std::string channel;
   // Blocks less than this far above the next one are buffered until their predecessors arrive. Higher ones are refused.
   std::uint64_t window = 200;
@@ -46,25 +46,25 @@ struct BlockCommitterConfig {
 // durable, and no later block is appended before that. The owner then calls SetEpoch from Observers::committed.
 //
 // Channel owns it. Use it on one executor. `ledger` and `crypto` must outlive it.
-class BlockCommitter final : public ledger::BlockSink {
+class BlockAppender final : public ledger::BlockSink {
  public:
   struct Observers {
     // Reports that a block that did not come from gossip was verified and is the chain's next one. It is not durable
     // yet, but may be passed to gossip.
     std::function<void(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin)> verified;
     // Reports that the block is durable and the ledger's height includes it. If `is_config` is set, the callback must
-    // apply the configuration and call SetEpoch before it returns. It may destroy the committer.
+    // apply the configuration and call SetEpoch before it returns. It may destroy the appender.
     std::function<void(std::uint64_t number, const base::Bytes& block, bool is_config)> committed;
     // Reports that a block from gossip, which was accepted earlier, is invalid under the current configuration or does
     // not follow the chain. Gossip must then accept another block with that number.
     std::function<void(std::uint64_t number)> refused;
   };
 
-  BlockCommitter(base::Environment environment, msp::MessageCrypto& crypto, ledger::Ledger& ledger,
-                 BlockCommitterConfig config, Observers observers);
-  ~BlockCommitter() override { buffered_.Set(0); }
-  BlockCommitter(const BlockCommitter&) = delete;
-  BlockCommitter& operator=(const BlockCommitter&) = delete;
+  BlockAppender(base::Environment environment, msp::MessageCrypto& crypto, ledger::Ledger& ledger,
+                 BlockAppenderConfig config, Observers observers);
+  ~BlockAppender() override { buffered_.Set(0); }
+  BlockAppender(const BlockAppender&) = delete;
+  BlockAppender& operator=(const BlockAppender&) = delete;
 
   // These implement ledger::BlockSink.
   std::uint64_t next() const override { return next_; }
@@ -121,7 +121,7 @@ class BlockCommitter final : public ledger::BlockSink {
   base::Environment environment_;
   msp::MessageCrypto& crypto_;
   ledger::Ledger& ledger_;
-  BlockCommitterConfig config_;
+  BlockAppenderConfig config_;
   Observers observers_;
   base::Counter& invalid_;
   base::Counter& duplicates_;

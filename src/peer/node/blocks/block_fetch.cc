@@ -31,11 +31,11 @@ BlockFetch::BlockFetch(const delivery::OrdererStreamContext& context, channel::G
     OrdererStreamUser& user = *this;
     stream_.emplace(context_, *orderer, delivery::OrdererStreamOptions{.start = first}, user).Read();
   } else {
-    Ask(std::get<gossip::Peer>(source_));
+    Ask(std::get<spreading::Peer>(source_));
   }
 }
 
-void BlockFetch::Ask(const gossip::Peer& peer) {
+void BlockFetch::Ask(const spreading::Peer& peer) {
   // This kind of nonce asks for no private data, and state transfer ignores the answer.
   const std::uint64_t nonce = statetransfer::ComparisonNonce(context_.environment.random);
   answers_ = gossip_.dispatcher().Register<wire::StateResponse>(
@@ -65,7 +65,7 @@ void BlockFetch::Wait() {
 }
 
 bool BlockFetch::IsArriving() {
-  if (const auto* peer = std::get_if<gossip::Peer>(&source_)) {
+  if (const auto* peer = std::get_if<spreading::Peer>(&source_)) {
     return std::ranges::any_of(gossip_.comm().ArrivalsFrom(peer->pki_id), [](const comm::Arrival& arrival) {
       return arrival.cargo == comm::Cargo::kStateResponse;
     });

@@ -12,7 +12,7 @@
 
 namespace grapevine::node {
 
-using RepairSource = std::variant<gossip::Peer, delivery::OrdererAddress>;
+using RepairSource = std::variant<spreading::Peer, delivery::OrdererAddress>;
 
 // Begins at construction, and stops when it is destroyed. One executor.
 class BlockFetch final : private delivery::OrdererStreamUser {
@@ -28,7 +28,7 @@ class BlockFetch final : private delivery::OrdererStreamUser {
              std::uint64_t first, std::uint64_t end, Done done);
 
  private:
-  void Ask(const gossip::Peer& peer);
+  void Ask(const spreading::Peer& peer);
   void Wait();
   bool IsArriving();
   void Finish();

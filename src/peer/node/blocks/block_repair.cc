@@ -170,7 +170,7 @@ void BlockRepair::Replace() {
   const std::uint64_t first = file_.copies.begin()->first;
   step_ = parts_.ledger.Maintain<void>(
       [copies = std::exchange(file_.copies, {})](ledger::BlockStore& store) {
-        const auto renewed = follower::RenewTrustedBlocks(store.reader(), copies);
+        const auto renewed = committer::RenewTrustedBlocks(store.reader(), copies);
         return renewed ? ledger::BlockMaintenance(store).Replace(copies) : renewed;
       },
       [this, count, first](const base::Result<void>& replaced) {

@@ -27,7 +27,7 @@ void WriteScrubNote(const ledger::BlockReader& blocks, std::uint64_t next) {
 }  // namespace
 
 BlockUpkeep::BlockUpkeep(base::Environment environment, ledger::Ledger& ledger, std::string channel,
-                         config::BlockFilesConfig config, UpkeepPace* pace, const follower::StateFolder* state)
+                         config::BlockFilesConfig config, UpkeepPace* pace, const committer::StateFolder* state)
     : environment_(std::move(environment)),
       ledger_(ledger),
       channel_(std::move(channel)),
@@ -45,7 +45,7 @@ BlockUpkeep::BlockUpkeep(base::Environment environment, ledger::Ledger& ledger, 
   if (config_.scrub_interval > base::Duration()) {
     Delay(scrub_delay_, scrubbing_, &BlockUpkeep::Scrub);
     if (auto snapshot = state != nullptr && ledger_.first_block() > 0 ? state->snapshot() : std::nullopt) {
-      snapshot_ = std::make_shared<follower::SnapshotCheck>(std::move(*snapshot));
+      snapshot_ = std::make_shared<committer::SnapshotCheck>(std::move(*snapshot));
       Delay(scrub_delay_, scrubbing_snapshot_, &BlockUpkeep::ScrubSnapshot);
     }
   }
@@ -148,7 +148,7 @@ void BlockUpkeep::Scrub() {
         auto scrubbed = ledger::BlockMaintenance(store).Scrub(first, end, kScrubStepBytes);
         if (scrubbed && scrubbed->next == end) {
           auto renewed = ledger::BlockMaintenance(store).RestoreChainStart();
-          if (renewed) renewed = follower::RenewTrustedBlocks(store.reader());
+          if (renewed) renewed = committer::RenewTrustedBlocks(store.reader());
           if (!renewed) scrubbed = std::unexpected(renewed.error());
         }
         if (scrubbed && (notes || scrubbed->next == end)) {

@@ -32,7 +32,7 @@ class BlockUpkeep {
   // `ledger` and `pace` are borrowed. If `pace` is null, the channel has a pace of its own. `state` names
   // the snapshot, and may be null.
   BlockUpkeep(base::Environment environment, ledger::Ledger& ledger, std::string channel,
-              config::BlockFilesConfig config, UpkeepPace* pace, const follower::StateFolder* state);
+              config::BlockFilesConfig config, UpkeepPace* pace, const committer::StateFolder* state);
   BlockUpkeep(const BlockUpkeep&) = delete;
   BlockUpkeep& operator=(const BlockUpkeep&) = delete;
 
@@ -74,7 +74,7 @@ class BlockUpkeep {
   std::uint64_t scrub_end_ = 0;              // the height at which this pass began; 0 between passes
   std::uint64_t scrub_steps_ = 0;
   std::string scrub_trouble_;
-  std::shared_ptr<follower::SnapshotCheck> snapshot_;  // Only jobs use it.
+  std::shared_ptr<committer::SnapshotCheck> snapshot_;  // Only jobs use it.
   std::string snapshot_trouble_;
   ConfigCheck config_check_;
   ChannelSetup::OnStopped config_refused_;

@@ -23,7 +23,7 @@ class SnapshotFolder {
   virtual bool Has(const std::string& channel, std::uint64_t block) = 0;
   // Makes a snapshot of `blocks`, which do not change any more. It is there completely or not at all. Takes long;
   // kCancelled if the peer ends.
-  virtual base::Result<void> Make(const std::string& channel, const follower::JudgedBlocks& blocks) = 0;
+  virtual base::Result<void> Make(const std::string& channel, const committer::ValidatedBlocks& blocks) = 0;
 };
 
 }  // namespace grapevine::node

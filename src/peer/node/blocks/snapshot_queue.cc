@@ -11,14 +11,14 @@ using base::Fail;
 using base::Result;
 
 SnapshotQueue::SnapshotQueue(const base::Environment& environment, SnapshotFolder& folder, std::string channel,
-                             follower::Follower& follower)
+                             committer::Committer& committer)
     : workers_(environment.workers),
       log_(environment.log.Renamed("kvledger").With("channel", channel)),
       folder_(folder),
       name_(std::move(channel)),
-      follower_(follower) {
-  follower.HoldAt(0);  // until it is known where to stop
-  growth_ = follower.OnGrowth([this] { MakeNext(); });
+      committer_(committer) {
+  committer.HoldAt(0);  // until it is known where to stop
+  growth_ = committer.OnGrowth([this] { MakeNext(); });
   changes_
       .Run(
           [&folder = folder_, name = name_] {
@@ -31,7 +31,7 @@ SnapshotQueue::SnapshotQueue(const base::Environment& environment, SnapshotFolde
       .Detach();
 }
 
-SnapshotQueue::~SnapshotQueue() { follower_.HoldAt(std::numeric_limits<std::uint64_t>::max()); }
+SnapshotQueue::~SnapshotQueue() { committer_.HoldAt(std::numeric_limits<std::uint64_t>::max()); }
 
 void SnapshotQueue::WasRead(Result<std::set<std::uint64_t>> pending) {
   is_read_ = true;
@@ -46,20 +46,20 @@ void SnapshotQueue::WasRead(Result<std::set<std::uint64_t>> pending) {
 }
 
 Result<void> SnapshotQueue::CheckReady() const {
-  if (is_read_ && follower_.height() > 0) return {};
+  if (is_read_ && committer_.height() > 0) return {};
   return Fail(ErrorCode::kUnavailable, "nothing of channel {} is validated here yet: try again later", name_);
 }
 
 // The state waits behind the first block of which a snapshot is still to be begun.
 void SnapshotQueue::Hold() {
-  auto next = pending_.lower_bound(std::max<std::uint64_t>(follower_.height(), 1) - 1);
+  auto next = pending_.lower_bound(std::max<std::uint64_t>(committer_.height(), 1) - 1);
   if (next != pending_.end() && making_ == *next) ++next;
-  follower_.HoldAt(next == pending_.end() ? std::numeric_limits<std::uint64_t>::max() : *next + 1);
+  committer_.HoldAt(next == pending_.end() ? std::numeric_limits<std::uint64_t>::max() : *next + 1);
 }
 
 void SnapshotQueue::Submit(std::uint64_t block, Done done) {
   if (auto ready = CheckReady(); !ready) return done(std::move(ready));
-  const std::uint64_t newest = follower_.reach() - 1;
+  const std::uint64_t newest = committer_.reach() - 1;
   if (block == 0) block = newest;
   if (block < newest) {
     return done(Fail(ErrorCode::kInvalid,
@@ -122,7 +122,7 @@ void SnapshotQueue::Forget(std::uint64_t block) {
 
 void SnapshotQueue::MakeNext() {
   if (!is_read_ || making_) return;
-  const std::uint64_t height = follower_.height();
+  const std::uint64_t height = committer_.height();
   for (const std::uint64_t block : pending_) {
     if (block + 1 >= height) break;
     if (block < reported_below_) continue;
@@ -137,14 +137,14 @@ void SnapshotQueue::MakeNext() {
   making_ = height - 1;
   log_.Info("channel {}: Generating snapshot, last block {}", name_, *making_);
   job_ = workers_.Run(
-      base::WorkKind::kDisk, [blocks = follower_.blocks()] { return blocks.AtOneMoment(); },
-      [this](const Result<follower::JudgedBlocks>& moment) {
+      base::WorkKind::kDisk, [blocks = committer_.blocks()] { return blocks.AtOneMoment(); },
+      [this](const Result<committer::ValidatedBlocks>& moment) {
         Hold();
         moment ? Make(*moment) : Made(std::unexpected(moment.error()));
       });
 }
 
-void SnapshotQueue::Make(const follower::JudgedBlocks& blocks) {
+void SnapshotQueue::Make(const committer::ValidatedBlocks& blocks) {
   job_ = workers_.Run(
       base::WorkKind::kDisk, [&folder = folder_, name = name_, blocks] { return folder.Make(name, blocks); },
       [this](const Result<void>& made) { Made(made); });

@@ -20,10 +20,10 @@ namespace grapevine::node {
 // interrupted stays pending until it is cancelled, so that nobody takes it for fulfilled. One executor.
 class SnapshotQueue final : public services::SnapshotRequests {
  public:
-  // Construct it before the follower has validated anything. `folder` and `follower` are borrowed and must outlive it,
+  // Construct it before the committer has validated anything. `folder` and `committer` are borrowed and must outlive it,
   // and the folder also its jobs.
   SnapshotQueue(const base::Environment& environment, SnapshotFolder& folder, std::string channel,
-                follower::Follower& follower);
+                committer::Committer& committer);
   // A snapshot that is being written is finished, and the requests stay.
   ~SnapshotQueue() override;
   SnapshotQueue(const SnapshotQueue&) = delete;
@@ -40,14 +40,14 @@ class SnapshotQueue final : public services::SnapshotRequests {
   void Withdraw(std::uint64_t block, Done done);
   void Forget(std::uint64_t block);
   void MakeNext();
-  void Make(const follower::JudgedBlocks& blocks);
+  void Make(const committer::ValidatedBlocks& blocks);
   void Made(const base::Result<void>& made);
 
   base::Workers& workers_;
   const base::Logger log_;
   SnapshotFolder& folder_;
   const std::string name_;
-  follower::Follower& follower_;
+  committer::Committer& committer_;
   base::JobSequence changes_{workers_, base::WorkKind::kDisk};  // changes of the requests on the disk
   // The requests that belong on the disk. Only the jobs of `changes_` use it: `pending_` also has requests that such a
   // job will refuse.

@@ -79,7 +79,7 @@ class ChannelTable {
   // Lists the channels in which the node takes part, in order of name.
   std::vector<Channel*> All() const;
   // Services find their channels in these: those for applications in the first, and the relay in the second.
-  follower::ChannelViews& views() { return views_; }
+  committer::ChannelViews& views() { return views_; }
   services::OrderedChannels& ordered() { return ordered_; }
 
   // Returns whether the channel is running, opening, stopped, paused or left out by a take-over.
@@ -125,7 +125,7 @@ class ChannelTable {
   };
   // Shows services the part of each channel that `part` returns, unless that is null.
   template <typename View>
-  class Directory final : public follower::ChannelDirectory<View> {
+  class Directory final : public committer::ChannelDirectory<View> {
    public:
     Directory(const ChannelTable& table, View* (Channel::*part)()) : table_(table), part_(part) {}
 
@@ -201,7 +201,7 @@ class ChannelTable {
   bool is_closed_ = false;
   msp::MspMessageCrypto* crypto_ = nullptr;
   Incarnation* node_ = nullptr;
-  Directory<follower::ChannelView> views_{*this, &Channel::view};
+  Directory<committer::ChannelView> views_{*this, &Channel::view};
   Directory<services::OrderedChannel> ordered_{*this, &Channel::ordered};
   base::Lifetime lifetime_;
 };

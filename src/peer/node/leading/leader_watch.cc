@@ -51,7 +51,7 @@ std::optional<wire::PkiId> LeaderWatch::FindAwaited() const {
     if (is_overdue ? comm.IsArriving(leader) : IsSending(leader)) return leader;
     return std::nullopt;
   }
-  for (const gossip::Peer& peer : parts_.gossip.Peers()) {
+  for (const spreading::Peer& peer : parts_.gossip.Peers()) {
     if (parts_.gossip.IsInMyOrg(peer) && comm.IsArriving(peer.pki_id)) {
       return peer.pki_id;
     }
@@ -63,7 +63,7 @@ bool LeaderWatch::AreOthersAhead(const wire::PkiId& leader) const {
   const channel::Channel* channel = parts_.gossip.FindChannel(parts_.context.channel);
   std::size_t followers = 0;
   std::size_t ahead = 0;
-  for (const gossip::Peer& peer : parts_.gossip.Peers()) {
+  for (const spreading::Peer& peer : parts_.gossip.Peers()) {
     if (channel == nullptr || peer.pki_id == leader || !parts_.gossip.IsInMyOrg(peer)) continue;
     const auto height = channel->HeightOf(peer.pki_id);
     if (height) ++followers;

@@ -37,7 +37,7 @@ PeerHeights FindPeerHeights(channel::GossipService& gossip, const std::string& n
   std::vector<std::uint64_t> others;
   std::vector<std::uint64_t> established;
   bool has_silent_sibling = false;
-  for (const gossip::Peer& peer : gossip.Peers()) {
+  for (const spreading::Peer& peer : gossip.Peers()) {
     const channel::ChannelMember* const member = joined->state_infos().Find(peer.pki_id);
     const bool is_sibling = gossip.IsInMyOrg(peer);
     if (member == nullptr || member->properties.left_channel) {

@@ -27,13 +27,13 @@ ChannelServing::ChannelServing(ChannelContext context)
       context_.setup.ledger.height() <= std::max<std::uint64_t>(context_.setup.ledger.first_block(), 1);
   ledger_note_ = context_.setup.ledger.Maintain<bool>(
       [has_just_joined](ledger::BlockStore& store) -> base::Result<bool> {
-        return follower::ReadOrWriteNewLedgerNote(store.reader(), has_just_joined);
+        return committer::ReadOrWriteNewLedgerNote(store.reader(), has_just_joined);
       },
       [this, has_just_joined](const base::Result<bool>& is_new) { is_new_ledger_ = is_new.value_or(has_just_joined); });
 }
 
-void ChannelServing::SetComponents(follower::Follower* follower, privatedata::PrivateData* private_data) {
-  follower_ = follower;
+void ChannelServing::SetComponents(committer::Committer* committer, privatedata::PrivateData* private_data) {
+  committer_ = committer;
   private_data_ = private_data;
 }
 
@@ -71,28 +71,28 @@ void ChannelServing::CheckAdmission() {
 // A program that offers the blocks itself has no orderer to ask.
 bool ChannelServing::ShowsChainsEnd() const {
   return context_.FindBlockSources().empty() ||
-         (heights_.has_stored_end() && follower_->shown().height >= heights_.end());
+         (heights_.has_stored_end() && committer_->shown().height >= heights_.end());
 }
 
 ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const PeerHeights& peers) const {
   const bool has_found_chaincodes = context_.chaincodes && context_.chaincodes->invocable() != nullptr;
-  ServingFacts facts{.refusal = follower_ ? FindRefusingState(*follower_) : ServingState::kStopped,
+  ServingFacts facts{.refusal = committer_ ? FindRefusingState(*committer_) : ServingState::kStopped,
                      .peer_fault = peer_fault,
                      .exclusion = exclusion_,
                      .progress = FindProgress(peers),
                      .stored = context_.setup.ledger.height(),
                      // A program that offers the blocks itself has no orderer to ask.
                      .is_new_ledger = is_new_ledger_.value_or(true) && !context_.FindBlockSources().empty(),
-                     .awaits_private_data = follower_ && follower_->shown().height < follower_->height(),
+                     .awaits_private_data = committer_ && committer_->shown().height < committer_->height(),
                      .knows_chaincodes = context_.parts.applications == nullptr || has_found_chaincodes};
-  facts.is_restored = follower_ && follower_->is_restored();
+  facts.is_restored = committer_ && committer_->is_restored();
   // Blocks after the chain's end do not count, because under load some set is always being fetched.
-  facts.fetches_private_data = facts.is_new_ledger && follower_ && private_data_ &&
-                               private_data_->HasUnasked(std::min(follower_->shown().height, heights_.end()));
+  facts.fetches_private_data = facts.is_new_ledger && committer_ && private_data_ &&
+                               private_data_->HasUnasked(std::min(committer_->shown().height, heights_.end()));
   if (facts.awaits_private_data && !rule_.has_served()) {
     // After a restart, data that no sibling has either must not keep the organisation's peers unready.
-    const std::uint64_t shown = follower_->shown().height;
-    if (facts.is_new_ledger || shown < std::min(peers.serving_sibling, heights_.end())) facts.progress.judged = shown;
+    const std::uint64_t shown = committer_->shown().height;
+    if (facts.is_new_ledger || shown < std::min(peers.serving_sibling, heights_.end())) facts.progress.validated = shown;
   }
   // A peer without an external endpoint never meets other organisations.
   if (!rule_.has_served() && !context_.config.listing.endpoint.empty()) {
@@ -102,13 +102,13 @@ ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const Peer
 }
 
 void ChannelServing::Update(const std::string& peer_fault, const PeerHeights& peers, bool is_refused) {
-  if (follower_) {
+  if (committer_) {
     CheckAdmission();
     // A wait for private data is no lag: a sibling that is ahead without giving the data has an incomplete state.
-    const std::uint64_t validated = std::max(follower_->shown_height(), follower_->height());
+    const std::uint64_t validated = std::max(committer_->shown_height(), committer_->height());
     heights_.Update(context_.setup.ledger.height(), validated, peers);
     heights_.UpdateRefusal(is_refused, context_.setup.ledger.height(), peers);
-    if (follower_->is_restored() && ShowsChainsEnd()) follower_->EndRestore();
+    if (committer_->is_restored() && ShowsChainsEnd()) committer_->EndRestore();
   }
   const ServingFacts facts = FindFacts(peer_fault, peers);
   const ServingStatus before = std::exchange(status_, rule_.Update(context_.environment.executor.Now(), facts));
@@ -118,11 +118,11 @@ void ChannelServing::Update(const std::string& peer_fault, const PeerHeights& pe
   if (rule_.has_served() && is_new_ledger_.value_or(false)) {
     is_new_ledger_ = false;
     ledger_note_ = context_.setup.ledger.Maintain<void>(
-        [](ledger::BlockStore& store) { return follower::ClearNewLedgerNote(store.reader()); },
+        [](ledger::BlockStore& store) { return committer::ClearNewLedgerNote(store.reader()); },
         [this](const base::Result<void>& written) { is_new_ledger_ = !written; });
   }
   const bool is_first = before.state != ServingState::kServing && before.reason.empty();
-  if (follower_ == nullptr || (before.state == status_.state && !is_first)) return;
+  if (committer_ == nullptr || (before.state == status_.state && !is_first)) return;
   AdvertiseHeight();
   base::Gauge& gauge =
       context_.environment.metrics.GetGauge("grapevine_serving_state", "1 for the channel's serving state, else 0",
@@ -155,23 +155,23 @@ void ChannelServing::AdvertiseChaincodes(std::vector<wire::Chaincode> chaincodes
 // Where validation has ended for good, no call is answered, and the stored height lets other peers fetch the blocks.
 void ChannelServing::AdvertiseHeight() {
   const std::uint64_t stored = context_.setup.ledger.height();
-  const bool validates = follower_ && follower_->work_state() != follower::FollowerState::kStopped &&
-                         follower_->work_state() != follower::FollowerState::kNotJudged;
-  context_.parts.gossip.UpdateLedgerHeight(context_.setup.name, stored, validates ? follower_->shown_height() : stored);
+  const bool validates = committer_ && committer_->work_state() != committer::CommitterState::kStopped &&
+                         committer_->work_state() != committer::CommitterState::kNotValidated;
+  context_.parts.gossip.UpdateLedgerHeight(context_.setup.name, stored, validates ? committer_->shown_height() : stored);
 }
 
 ChannelProgress ChannelServing::FindProgress(const PeerHeights& peers) const {
   ChannelProgress progress{.known = context_.setup.ledger.height()};
-  if (follower_ == nullptr) {
+  if (committer_ == nullptr) {
     progress.trouble = "this peer only passes blocks on";
     return progress;
   }
   progress.known = std::max({progress.known, peers.sibling, heights_.orderers()});
   progress.is_compared =
       peers.has_all_siblings || (heights_.orderers() > 0 && context_.setup.ledger.height() >= heights_.orderers());
-  const follower::FollowerStatus status = follower_->status();
-  progress.judged = status.height;
-  if (status.state == follower::FollowerState::kNotJudged || status.is_trouble()) progress.trouble = status.reason;
+  const committer::CommitterStatus status = committer_->status();
+  progress.validated = status.height;
+  if (status.state == committer::CommitterState::kNotValidated || status.is_trouble()) progress.trouble = status.reason;
   return progress;
 }
 

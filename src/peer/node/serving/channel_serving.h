@@ -22,7 +22,7 @@ class ChannelServing {
 
   // Sets the components that are opened after the channel has first been advertised. They are borrowed, and may be
   // null.
-  void SetComponents(follower::Follower* follower, privatedata::PrivateData* private_data);
+  void SetComponents(committer::Committer* committer, privatedata::PrivateData* private_data);
 
   // Finds the serving state anew. `peer_fault` is empty unless the whole peer has a fault, and `is_refused` says
   // whether every orderer refuses this peer.
@@ -48,7 +48,7 @@ class ChannelServing {
   ServingFacts FindFacts(const std::string& peer_fault, const PeerHeights& peers) const;
 
   ChannelContext context_;
-  follower::Follower* follower_ = nullptr;
+  committer::Committer* committer_ = nullptr;
   privatedata::PrivateData* private_data_ = nullptr;
   ChainHeights heights_;
   ServingRule rule_;

@@ -62,7 +62,7 @@ void LagWatch::MeasurePeers() {
   auto before = std::exchange(peers_, {});
   const channel::Channel* channel = gossip_.FindChannel(channel_);
   if (channel == nullptr) return;
-  for (const gossip::Peer& peer : gossip_.Peers()) {
+  for (const spreading::Peer& peer : gossip_.Peers()) {
     if (channel->HeightOf(peer.pki_id).value_or(0) <= height_) continue;
     const auto link = gossip_.comm().Peer(peer.pki_id);
     if (!link) continue;

@@ -12,8 +12,8 @@ constexpr base::Duration kSiblingDataWait = std::chrono::seconds(2);
 }  // namespace
 
 ServingStatus ServingRule::Update(base::SteadyTime now, const ServingFacts& facts) {
-  const std::uint64_t near_height = facts.progress.judged + config_.near_blocks;
-  const std::pair position(facts.stored, facts.progress.judged);
+  const std::uint64_t near_height = facts.progress.validated + config_.near_blocks;
+  const std::pair position(facts.stored, facts.progress.validated);
   if (position != position_ || facts.refusal || facts.awaits_private_data || facts.fetches_private_data)
     advanced_ = now;
   if (!facts.awaits_private_data || position.second != position_.second) held_since_ = now;
@@ -53,7 +53,7 @@ ServingStatus ServingRule::FindState(base::SteadyTime now, const ServingFacts& f
   if (heights_.behind_for() >= (state_ == ServingState::kStalled ? config_.stuck_after / 2 : config_.stuck_after)) {
     return {behind, DescribeHeights(facts) + ", and this peer does not keep up with others of its organisation"};
   }
-  if (!IsListed(state_) && heights_.sibling() > progress.judged + config_.near_blocks) {
+  if (!IsListed(state_) && heights_.sibling() > progress.validated + config_.near_blocks) {
     return {ServingState::kCatchingUp, DescribeHeights(facts)};
   }
   if (!has_served_) {
@@ -64,7 +64,7 @@ ServingStatus ServingRule::FindState(base::SteadyTime now, const ServingFacts& f
 }
 
 ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const ServingFacts& facts) const {
-  const std::uint64_t validated = facts.progress.judged;
+  const std::uint64_t validated = facts.progress.validated;
   const bool is_untold = heights_.end() == 0 && !heights_.failure().empty();
   // A ledger that has served does not depend on the orderers: it would still serve if its peer had not restarted.
   const bool needs_end = facts.is_new_ledger || !(is_untold || IsStuck(now) || !heights_.is_gaining());
@@ -95,7 +95,7 @@ std::string ServingRule::DescribeUnknownEnd() const {
 }
 
 std::string ServingRule::DescribeHeights(const ServingFacts& facts) const {
-  return fmt::format("{} of {} blocks are validated{}", facts.progress.judged,
+  return fmt::format("{} of {} blocks are validated{}", facts.progress.validated,
                      std::max({facts.stored, heights_.end(), heights_.sibling()}),
                      facts.awaits_private_data && !has_served_ ? " with their private data" : "");
 }

@@ -11,12 +11,12 @@ const char* NameOf(ServingState state) {
   return kNames.at(static_cast<std::size_t>(state));
 }
 
-std::optional<ServingState> FindRefusingState(const follower::Follower& follower) {
-  const follower::FollowerState work = follower.work_state();
-  if (work != follower::FollowerState::kCurrent && work != follower::FollowerState::kBuilding)
+std::optional<ServingState> FindRefusingState(const committer::Committer& committer) {
+  const committer::CommitterState work = committer.work_state();
+  if (work != committer::CommitterState::kCurrent && work != committer::CommitterState::kBuilding)
     return ServingState::kStopped;
-  if (follower.first_disputed() != UINT64_MAX) return ServingState::kDisputed;
-  if (follower.is_rebuilding()) return ServingState::kRecovering;
+  if (committer.first_disputed() != UINT64_MAX) return ServingState::kDisputed;
+  if (committer.is_rebuilding()) return ServingState::kRecovering;
   return std::nullopt;
 }
 

@@ -40,6 +40,6 @@ inline bool IsListed(ServingState state) {
 
 // Returns the state in which the channel refuses calls, or nothing if it answers them. Each call asks this, because
 // the whole state is updated only periodically.
-std::optional<ServingState> FindRefusingState(const follower::Follower& follower);
+std::optional<ServingState> FindRefusingState(const committer::Committer& committer);
 
 }  // namespace grapevine::node

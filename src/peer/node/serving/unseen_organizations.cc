@@ -20,7 +20,7 @@ constexpr std::size_t kMaxNamedFailures = 3;
 
 // Returns a cause that keeps this peer from contacting any other organisation.
 std::optional<UnseenOrganization> FindOwnCause(const ChannelContext& context) {
-  const gossip::Peer& self = context.parts.gossip.Self();
+  const spreading::Peer& self = context.parts.gossip.Self();
   const channel::JoinMessage& join = context.setup.configuration.join;
   if (std::ranges::count(join.organizations, self.organization) == 0) {
     return UnseenOrganization{
@@ -55,8 +55,8 @@ std::vector<std::string> FindContactFailures(const ChannelContext& context, cons
 
 UnseenOrganization FindRemoteCause(const ChannelContext& context, const std::string& msp_id,
                                    const std::vector<membership::Member>& dead) {
-  const std::vector<gossip::Peer>& alive = context.parts.gossip.Peers();
-  if (const auto peer = std::ranges::find(alive, msp_id, &gossip::Peer::organization); peer != alive.end()) {
+  const std::vector<spreading::Peer>& alive = context.parts.gossip.Peers();
+  if (const auto peer = std::ranges::find(alive, msp_id, &spreading::Peer::organization); peer != alive.end()) {
     return {.cause = "notJoined",
             .reason = fmt::format("{} is alive, but has not joined this channel, or one of the two peers does not "
                                   "admit the other to it",

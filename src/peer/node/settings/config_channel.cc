@@ -19,9 +19,9 @@ ChannelSettings ToChannelSettings(const config::Configuration& configuration) {
   config.state = configuration.state;
   config.deliver = configuration.deliver;
   config.private_data = configuration.private_data;
-  config.agreement.database = config.follower.database = StateDatabaseOf(configuration);
+  config.agreement.database = config.committer.database = StateDatabaseOf(configuration);
   // Fabric's producers wait while more than twice the buffer is held; here they wait for numbers beyond the window.
-  config.committer.window = std::max(config.committer.window, 2 * configuration.state.buffer_blocks);
+  config.appender.window = std::max(config.appender.window, 2 * configuration.state.buffer_blocks);
   return config;
 }
 

@@ -5,8 +5,8 @@
 namespace grapevine::node {
 namespace {
 
-gossip::PullConfig ToPullConfig(const config::GossipKeys& keys) {
-  gossip::PullConfig pull;
+spreading::PullConfig ToPullConfig(const config::GossipKeys& keys) {
+  spreading::PullConfig pull;
   pull.pull_interval = keys.pull_interval;
   pull.peers = keys.pull_peers;
   pull.digest_wait = keys.digest_wait;

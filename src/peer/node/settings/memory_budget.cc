@@ -38,10 +38,10 @@ void MemoryBudget::Fit(NodeConfig& config) const {
   ChannelSettings& channel = config.channel;
   for (std::size_t* bound :
        {&config.gossip.comm.send_buffer_bytes, &config.gossip.channel.max_update_bytes,
-        &channel.committer.max_pending_bytes, &channel.state_limits.max_pending_bytes,
+        &channel.appender.max_pending_bytes, &channel.state_limits.max_pending_bytes,
         &channel.state_limits.max_answer_bytes, &channel.state_limits.max_unsent_bytes,
         &channel.private_data_limits.max_answer_bytes, &channel.private_data_limits.max_unsent_bytes,
-        &channel.private_data_limits.max_unjudged_bytes, &channel.private_data_limits.max_carried_bytes}) {
+        &channel.private_data_limits.max_unchecked_bytes, &channel.private_data_limits.max_carried_bytes}) {
     *bound = Fit(*bound);
   }
 }

@@ -47,11 +47,11 @@ void StoreSupervisor::SetTreatments() {
   stores_[kFabricPeer].treatment = {.probe = host_.probe_fabric_stores};
 }
 
-// A report about a closed state is outdated, or the follower gets the same error while it opens the state.
+// A report about a closed state is outdated, or the committer gets the same error while it opens the state.
 void StoreSupervisor::RebuildState(const StoreError& report) {
   Channel* const channel = peer_.node() != nullptr ? peer_.channels().Find(report.channel) : nullptr;
-  follower::Follower* const follower = channel != nullptr ? channel->follower() : nullptr;
-  if (follower != nullptr && follower->blocks().is_open()) follower->Rebuild(report.error.message);
+  committer::Committer* const committer = channel != nullptr ? channel->committer() : nullptr;
+  if (committer != nullptr && committer->blocks().is_open()) committer->Rebuild(report.error.message);
 }
 
 // The next call repairs the store. All channels share it, so each must find out what it has lost.

@@ -12,8 +12,8 @@
 
 namespace grapevine::node {
 
-BlockSupply::BlockSupply(ChannelContext context, BlockCommitter& committer, ReadBlocks read_blocks)
-    : context_(context), committer_(committer) {
+BlockSupply::BlockSupply(ChannelContext context, BlockAppender& appender, ReadBlocks read_blocks)
+    : context_(context), appender_(appender) {
   if (context_.config.state.enabled) StartStateTransfer();
   StartSenders(std::move(read_blocks));
   StartElection();
@@ -28,7 +28,7 @@ void BlockSupply::StartStateTransfer() {
   state_transfer_ = std::make_unique<statetransfer::StateTransfer>(
       base::WithLogger(context_.environment, "gossip.state"),
       statetransfer::StateTransferParts{
-          .gossip = context_.parts.gossip, .crypto = context_.parts.crypto, .blocks = committer_},
+          .gossip = context_.parts.gossip, .crypto = context_.parts.crypto, .blocks = appender_},
       context_.setup.name, config, limits);
 }
 
@@ -74,7 +74,7 @@ void BlockSupply::StartWatches() {
     leader_watch_.emplace(LeaderWatch::Parts{.context = context_.MakeOrdererContext("gossip.election"),
                                              .gossip = context_.parts.gossip,
                                              .election = *election_,
-                                             .blocks = committer_,
+                                             .blocks = appender_,
                                              .find_orderers = [this] { return context_.FindBlockSources(); }},
                           context_.config.supply.interval, context_.config.election.leader_alive_threshold);
     cut_off_watch_.emplace(context_, *election_);
@@ -96,7 +96,7 @@ void BlockSupply::StartDelivery(std::optional<election::Term> term) {
   push_->ExpectBacklog();
   deliver_ = std::make_unique<delivery::DeliverClient>(
       context_.environment,
-      delivery::DeliverParts{.dialer = context_.parts.orderers, .crypto = context_.parts.crypto, .blocks = committer_},
+      delivery::DeliverParts{.dialer = context_.parts.orderers, .crypto = context_.parts.crypto, .blocks = appender_},
       delivery::DeliverOptions{.channel = context_.setup.name,
                                .identity = context_.parts.identity,
                                .config = context_.config.deliver,
@@ -145,7 +145,7 @@ Supply BlockSupply::FindSupply(std::uint64_t sibling_height, std::uint64_t great
     supply.has_source = !state.endpoint.empty();
     supply.failures = state.failures;
   }
-  if (!committer_.health()) supply.has_source = false;
+  if (!appender_.health()) supply.has_source = false;
   return supply;
 }
 
@@ -167,12 +167,12 @@ void BlockSupply::UpdateStandby(std::uint64_t confirmed_height) {
   constexpr std::uint64_t kMaxStandbyLag = election::ElectionConfig().max_blocks_behind;
   standby_->Update(context_.config.election.use_leader_election && context_.config.election.standby_delivery &&
                    delivery::PassesBlocksOn(context_.config.deliver, context_.setup.configuration.orderers) &&
-                   committer_.health() && confirmed_height <= context_.setup.ledger.height() + kMaxStandbyLag);
+                   appender_.health() && confirmed_height <= context_.setup.ledger.height() + kMaxStandbyLag);
 }
 
 void BlockSupply::UpdateAsFollower() {
   UpdateFollowerDelivery();
-  if (cut_off_watch_) cut_off_watch_->UpdateAsFollower(committer_.health().has_value());
+  if (cut_off_watch_) cut_off_watch_->UpdateAsFollower(appender_.health().has_value());
 }
 
 // Starts or stops the delivery of a follower that bypasses a slow leader.
@@ -185,7 +185,7 @@ void BlockSupply::UpdateFollowerDelivery() {
 
 // Explains why no blocks can arrive, if waiting will not help. Orderers or peers that are merely down do not count.
 std::string BlockSupply::FindObstacle(bool is_supplied) const {
-  if (const auto& refusal = committer_.last_refusal(); refusal && refusal->cause == base::ErrorCause::kRefusedUpdate) {
+  if (const auto& refusal = appender_.last_refusal(); refusal && refusal->cause == base::ErrorCause::kRefusedUpdate) {
     return refusal->message +
            "; the orderers have signed this block, so have their operators examine it; the peer serves at its height "
            "until it gets a valid one";

@@ -23,8 +23,8 @@ class BlockSupply {
  public:
   using ReadBlocks = decltype(statetransfer::PacedSender::Parts::read_blocks);
 
-  // `committer` gets the blocks, and must outlive the supply. `read_blocks` reads those that are sent to other peers.
-  BlockSupply(ChannelContext context, BlockCommitter& committer, ReadBlocks read_blocks);
+  // `appender` gets the blocks, and must outlive the supply. `read_blocks` reads those that are sent to other peers.
+  BlockSupply(ChannelContext context, BlockAppender& appender, ReadBlocks read_blocks);
   BlockSupply(const BlockSupply&) = delete;
   BlockSupply& operator=(const BlockSupply&) = delete;
 
@@ -61,7 +61,7 @@ class BlockSupply {
   std::string FindObstacle(bool is_supplied) const;
 
   ChannelContext context_;
-  BlockCommitter& committer_;
+  BlockAppender& appender_;
   std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null if state transfer is disabled
   std::unique_ptr<delivery::DeliverClient> deliver_;              // set while this peer pulls blocks from an orderer
   base::Handle watched_delivery_;  // keeps gossip from fetching what an orderer is sending

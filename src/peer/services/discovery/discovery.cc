@@ -21,7 +21,7 @@ class Discovery::Impl {
                  .config = config,
                  .sources = sources,
                  .channels = {sources.channels,
-                              [](const std::string&, follower::ChannelView& view) {
+                              [](const std::string&, committer::ChannelView& view) {
                                 return std::make_unique<DiscoveryChannel>(view);
                               },
                               std::bind_front(&Impl::EndCalls, this)}},

@@ -35,7 +35,7 @@ struct DiscoveryConfig {
 
 // The references are borrowed, and must outlive the service.
 struct DiscoverySources {
-  follower::ChannelViews& channels;  // Calls that ask about a channel that closes are answered with UNAVAILABLE.
+  committer::ChannelViews& channels;  // Calls that ask about a channel that closes are answered with UNAVAILABLE.
   const Members& members;
   // Whether channels are still to come, as while a peer starts: a client that asks for an unknown one is told to try
   // again.

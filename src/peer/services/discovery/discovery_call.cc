@@ -58,7 +58,7 @@ std::vector<Member> Listed(std::vector<Member> members) {
 }
 
 // Returns the height from which the members of the named collections are known.
-std::uint64_t CollectionsHeight(const protos::ChaincodeInterest& interest, const follower::ChannelView& channel) {
+std::uint64_t CollectionsHeight(const protos::ChaincodeInterest& interest, const committer::ChannelView& channel) {
   std::uint64_t height = 0;
   for (const protos::ChaincodeCall& call : interest.chaincodes()) {
     if (!call.collection_names().empty()) height = std::max(height, channel.collections_height(call.name()));
@@ -159,9 +159,9 @@ void DiscoveryCall::AnswerNext() {
     return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : Deny("the peer is not in that channel");
   }
   DiscoveryChannel& channel = *found;
-  checked_channel_ = &channel.judged;
-  checked_sequence_ = channel.judged.config()->sequence();
-  const auto check = [this, &channel, config = channel.judged.config()] {
+  checked_channel_ = &channel.view;
+  checked_sequence_ = channel.view.config()->sequence();
+  const auto check = [this, &channel, config = channel.view.config()] {
     return context_.environment.workers.Run(
         base::WorkKind::kVerify,
         [config, request = signature_, now = TimeForExpiry()] {
@@ -199,17 +199,17 @@ void DiscoveryCall::AnswerAboutPeer() {
 // Endorsement policies, the members of collections and the described configuration come from the world state.
 void DiscoveryCall::AnswerWhenCurrent(const discovery::Query& query, DiscoveryChannel& channel) {
   const bool needs_current = query.has_cc_query() || !query.peer_query().filter().chaincodes().empty() ||
-                             (query.has_config_query() && !channel.judged.is_config_validated());
+                             (query.has_config_query() && !channel.view.is_config_validated());
   if (!needs_current) return AnswerAboutChannel(query, channel);
   const auto answer = [this, &query, &channel](const Result<void>& reached) {
     reached ? AnswerAboutChannel(query, channel) : Refuse(StatusCode::kUnavailable, reached.error().message);
   };
-  follower::ChannelView& judged = channel.judged;
-  std::uint64_t needed = CollectionsHeight(query.peer_query().filter(), judged);
+  committer::ChannelView& view = channel.view;
+  std::uint64_t needed = CollectionsHeight(query.peer_query().filter(), view);
   for (const auto& interest : query.cc_query().interests())
-    needed = std::max(needed, CollectionsHeight(interest, judged));
-  auto waiting = needed > judged.height() ? judged.RequireHeight(needed, answer)
-                                          : judged.AwaitHeight(judged.current_height(), answer);
+    needed = std::max(needed, CollectionsHeight(interest, view));
+  auto waiting = needed > view.height() ? view.RequireHeight(needed, answer)
+                                          : view.AwaitHeight(view.current_height(), answer);
   if (!waiting) return AnswerAboutChannel(query, channel);
   pending_ = std::move(*waiting);
 }
@@ -228,7 +228,7 @@ void DiscoveryCall::AnswerAboutChannel(const discovery::Query& query, DiscoveryC
 }
 
 void DiscoveryCall::DescribeChannel(DiscoveryChannel& channel) {
-  pending_ = channel.judged.ReadState(
+  pending_ = channel.view.ReadState(
       [](const state::StateReader& state) -> Result<base::Bytes> {
         GRAPEVINE_ASSIGN(const auto& envelope, state.Get({}, state::kConfigurationKey));
         GRAPEVINE_ASSIGN(auto&& network,
@@ -244,7 +244,7 @@ void DiscoveryCall::DescribeChannel(DiscoveryChannel& channel) {
 
 void DiscoveryCall::ListMembers(const protos::ChaincodeInterest& filter, DiscoveryChannel& channel) {
   if (filter.chaincodes().empty()) {
-    return Add(DescribePeers(Listed(context_.sources.members.OfChannel(channel.judged.config()->channel_id()))));
+    return Add(DescribePeers(Listed(context_.sources.members.OfChannel(channel.view.config()->channel_id()))));
   }
   ReadTerms({filter}, channel,
             [](const Terms& terms, const msp::ChannelConfig& config, std::vector<Candidate>& candidates) {
@@ -278,9 +278,9 @@ void DiscoveryCall::FindEndorsersOf(const discovery::ChaincodeQuery& query, Disc
 void DiscoveryCall::ReadTerms(std::vector<protos::ChaincodeInterest> interests, DiscoveryChannel& channel,
                               Search search) {
   const auto terms = std::make_shared<Terms>();  // the job's until it is over
-  pending_ = channel.judged.ReadState(
+  pending_ = channel.view.ReadState(
       [terms, interests = std::move(interests),
-       config = channel.judged.config()](const state::StateReader& state) -> Result<base::Bytes> {
+       config = channel.view.config()](const state::StateReader& state) -> Result<base::Bytes> {
         for (const protos::ChaincodeInterest& interest : interests) {
           auto read = ReadEndorsementTerms(interest, state, config);
           if (!read) {
@@ -304,7 +304,7 @@ void DiscoveryCall::RunSearch(std::shared_ptr<Terms> terms, DiscoveryChannel& ch
     std::string error;
     std::vector<Candidate> candidates;
   };
-  const msp::ChannelConfigPtr config = channel.judged.config();
+  const msp::ChannelConfigPtr config = channel.view.config();
   std::vector<Candidate> candidates =
       channel.identities.Recognize(Listed(context_.sources.members.OfChannel(config->channel_id())), config);
   pending_ = context_.environment.workers.Run(

@@ -25,7 +25,7 @@ class AdmittedCall;
 namespace grapevine::services {
 
 struct DiscoveryChannel {
-  follower::ChannelView& judged;
+  committer::ChannelView& view;
   MemberIdentities identities{};
 };
 
@@ -35,7 +35,7 @@ struct DiscoveryContext {
   msp::MspPtr own;
   DiscoveryConfig config;
   DiscoverySources sources;
-  follower::PerChannel<follower::ChannelView, DiscoveryChannel> channels;
+  committer::PerChannel<committer::ChannelView, DiscoveryChannel> channels;
   msp::ProofTurns proofs{environment.executor};
 };
 
@@ -86,7 +86,7 @@ class DiscoveryCall {
   wire::FieldWriter response_;  // a discovery.Response
   bool has_logged_denial_ = false;
   // The channel of the present query, and the configuration that the client is checked against. Null without a channel.
-  const follower::ChannelView* checked_channel_ = nullptr;
+  const committer::ChannelView* checked_channel_ = nullptr;
   std::uint64_t checked_sequence_ = 0;
   base::Handle pending_;
 };

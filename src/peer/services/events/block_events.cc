@@ -34,7 +34,7 @@ constexpr EventMethod kPrivateMethod{ServedTo(base::Audience::kChannelPolicy, me
 class EventSource : public delivery::RunSource {
  public:
   EventSource(const base::Environment& environment, BlockResponses& responses, std::string name,
-              follower::ChannelView& channel, const EventMethod& method)
+              committer::ChannelView& channel, const EventMethod& method)
       : environment_(environment), responses_(responses), name_(std::move(name)), channel_(channel), method_(method) {}
 
   std::uint64_t height() const override { return channel_.height(); }
@@ -78,7 +78,7 @@ class EventSource : public delivery::RunSource {
   const base::Environment& environment_;
   BlockResponses& responses_;
   const std::string name_;
-  follower::ChannelView& channel_;
+  committer::ChannelView& channel_;
   const EventMethod& method_;
 };
 
@@ -86,7 +86,7 @@ class EventSource : public delivery::RunSource {
 class PrivateEventSource final : public EventSource {
  public:
   PrivateEventSource(const base::Environment& environment, BlockResponses& responses, const std::string& name,
-                     follower::ChannelView& channel, PrivateBlocks& private_blocks)
+                     committer::ChannelView& channel, PrivateBlocks& private_blocks)
       : EventSource(environment, responses, name, channel, kPrivateMethod),
         private_responses_(channel, private_blocks) {}
 
@@ -105,7 +105,7 @@ class PrivateEventSource final : public EventSource {
 
 // Holds the source of each method for one channel.
 struct BlockEvents::Served {
-  Served(BlockEvents& service, const std::string& name, follower::ChannelView& view, PrivateBlocks* private_blocks)
+  Served(BlockEvents& service, const std::string& name, committer::ChannelView& view, PrivateBlocks* private_blocks)
       : blocks(service.environment_, service.responses_, name, view, kBlockMethod),
         filtered(service.environment_, service.responses_, name, view, kFilteredMethod) {
     if (private_blocks != nullptr)
@@ -122,13 +122,13 @@ struct BlockEvents::Served {
   std::optional<PrivateEventSource> with_private_data;
 };
 
-BlockEvents::BlockEvents(const base::Environment& environment, base::Server& server, follower::ChannelViews& channels,
+BlockEvents::BlockEvents(const base::Environment& environment, base::Server& server, committer::ChannelViews& channels,
                          const FindPrivateBlocks& find_private_blocks, delivery::DeliverServiceConfig config)
     : environment_(environment),
       responses_(environment, kMaxKeptBytes),
       channels_(
           channels,
-          [this, find_private_blocks](const std::string& name, follower::ChannelView& view) {
+          [this, find_private_blocks](const std::string& name, committer::ChannelView& view) {
             return std::make_unique<Served>(*this, name, view, find_private_blocks(name));
           },
           [this](const std::string& name) {

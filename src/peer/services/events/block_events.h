@@ -27,7 +27,7 @@ class BlockEvents {
   using FindPrivateBlocks = std::function<PrivateBlocks*(const std::string& channel)>;
 
   // `server` and `channels` are borrowed and must outlive it.
-  BlockEvents(const base::Environment& environment, base::Server& server, follower::ChannelViews& channels,
+  BlockEvents(const base::Environment& environment, base::Server& server, committer::ChannelViews& channels,
               const FindPrivateBlocks& find_private_blocks, delivery::DeliverServiceConfig config = {});
   ~BlockEvents();
   BlockEvents(const BlockEvents&) = delete;
@@ -41,7 +41,7 @@ class BlockEvents {
 
   base::Environment environment_;
   BlockResponses responses_;
-  follower::PerChannel<follower::ChannelView, Served> channels_;
+  committer::PerChannel<committer::ChannelView, Served> channels_;
   delivery::DeliverStreams streams_;
 };
 

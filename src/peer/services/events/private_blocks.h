@@ -1,4 +1,4 @@
-// Private data of a channel's judged blocks, as those see it who listen to its events.
+// Private data of a channel's validated blocks, as those see it who listen to its events.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ class PrivateBlocks {
 
   // Serialised rwset.TxPvtReadWriteSet messages by the index of their transaction.
   using Sets = std::map<std::uint64_t, std::string>;
-  // Reads the private data of a judged block that the signer of `request` may see. Data that is on its way to this peer
+  // Reads the private data of a validated block that the signer of `request` may see. Data that is on its way to this peer
   // is waited for. `done` runs as an event of its own; destroying the handle suppresses it.
   virtual base::Handle Read(std::uint64_t block, msp::SignedData request,
                             std::move_only_function<void(base::Result<Sets>)> done) = 0;

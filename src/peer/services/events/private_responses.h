@@ -15,7 +15,7 @@ namespace grapevine::services {
 class PrivateResponses {
  public:
   // All borrowed.
-  PrivateResponses(follower::ChannelView& channel, PrivateBlocks& blocks) : channel_(channel), blocks_(blocks) {}
+  PrivateResponses(committer::ChannelView& channel, PrivateBlocks& blocks) : channel_(channel), blocks_(blocks) {}
 
   // Reads the serialised protos.DeliverResponse with block `first`, and those of following blocks up to `last` whose
   // private data needs no wait. `done` runs as an event of its own; destroying the handle suppresses it.
@@ -26,7 +26,7 @@ class PrivateResponses {
   base::Handle Encode(std::uint64_t first, std::uint64_t last, PrivateBlocks::ReadRun read_sets,
                       Done<std::vector<base::Bytes>> done);
 
-  follower::ChannelView& channel_;
+  committer::ChannelView& channel_;
   PrivateBlocks& blocks_;
 };
 

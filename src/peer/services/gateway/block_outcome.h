@@ -1,4 +1,4 @@
-// What a judged block means for clients that wait for a transaction, or for events of a chaincode.
+// What a validated block means for clients that wait for a transaction, or for events of a chaincode.
 #pragma once
 
 #include <cstddef>

@@ -35,7 +35,7 @@ void ChaincodeEvents::Start() {
     return call_.Fail(StatusCode::kInvalidArgument, "events start at a given block or at the next one");
   }
   permission_.emplace(context_.environment, context_.checks, context_.proofs,
-                      msp::ProofTurns::ClientAt(call_.stream().peer()), channel_->clients, channel_->judged,
+                      msp::ProofTurns::ClientAt(call_.stream().peer()), channel_->clients, channel_->view,
                       "gateway/ChaincodeEvents",
                       msp::SignedData{.data = base::Bytes(std::move(*signed_request.mutable_request())),
                                       .identity = base::Bytes(std::move(*request.mutable_identity())),
@@ -44,7 +44,7 @@ void ChaincodeEvents::Start() {
 }
 
 bool ChaincodeEvents::ChooseStart(const ::gateway::ChaincodeEventsRequest& request) {
-  next_block_ = channel_->judged.height();
+  next_block_ = channel_->view.height();
   if (!request.has_start_position()) return true;
   switch (request.start_position().Type_case()) {
     case orderer::SeekPosition::kSpecified:
@@ -94,13 +94,13 @@ void ChaincodeEvents::Continue() {
   growth_.Reset();
   const GatewayConfig& config = context_.config;
   if (unsent_.size() >= config.max_unsent || unsent_bytes_ >= config.max_unsent_bytes) return;
-  if (next_block_ >= channel_->judged.height()) {
-    growth_ = channel_->judged.OnGrowth([this] { Continue(); });
+  if (next_block_ >= channel_->view.height()) {
+    growth_ = channel_->view.OnGrowth([this] { Continue(); });
     return;
   }
   if (!permission_->holds()) return AskPermission(&ChaincodeEvents::Continue);
   busy_ = true;
-  const std::uint64_t last = channel_->judged.height() - 1;
+  const std::uint64_t last = channel_->view.height() - 1;
   read_ = channel_->outcomes.ReadRun(next_block_, last, [this](const base::Result<OutcomeReader::Run>& run) {
     busy_ = false;
     if (run) return SendRun(*run);
@@ -113,7 +113,7 @@ void ChaincodeEvents::Continue() {
 void ChaincodeEvents::SendRun(const OutcomeReader::Run& run) {
   const bool is_permitted = permission_->holds();  // That cannot change within this event.
   for (const BlockOutcomePtr& outcome : run) {
-    if (const auto undisputed = channel_->judged.CheckUndisputed(next_block_); !undisputed) {
+    if (const auto undisputed = channel_->view.CheckUndisputed(next_block_); !undisputed) {
       return call_.Fail(StatusCode::kUnavailable, undisputed.error().message);
     }
     if (!is_permitted || unsent_bytes_ >= context_.config.max_unsent_bytes) break;

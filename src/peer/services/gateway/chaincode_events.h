@@ -46,7 +46,7 @@ class ChaincodeEvents final : public GatewayTask {
   std::size_t next_position_ = 0;  // in that block
   bool busy_ = false;              // waits for a verdict or a block
   base::Handle read_;
-  base::Handle growth_;             // while the next block is not judged
+  base::Handle growth_;             // while the next block is not validated
   std::deque<std::size_t> unsent_;  // sizes of messages
   std::size_t unsent_bytes_ = 0;
 };

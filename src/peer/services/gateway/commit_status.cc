@@ -38,7 +38,7 @@ void CommitStatus::Start() {
   const bool may_forward =
       channel_->submitter && std::ranges::none_of(ListPeers(context_, *channel_, {})->others, is_caller);
   permission_.emplace(context_.environment, context_.checks, context_.proofs,
-                      msp::ProofTurns::ClientAt(call_.stream().peer()), channel_->clients, channel_->judged,
+                      msp::ProofTurns::ClientAt(call_.stream().peer()), channel_->clients, channel_->view,
                       "gateway/CommitStatus",
                       msp::SignedData{.data = message.Slice(signed_request->bytes[1]),
                                       .identity = content.Slice(identity),
@@ -96,7 +96,7 @@ void CommitStatus::TakeSiblingsAnswer(const PeerAddress& sibling, const PeerConn
 
 // It may have taken long: the client may be another one's by now.
 void CommitStatus::Answer(const Commit& commit) {
-  if (const auto undisputed = channel_->judged.CheckUndisputed(commit.block); !undisputed) {
+  if (const auto undisputed = channel_->view.CheckUndisputed(commit.block); !undisputed) {
     return call_.Fail(StatusCode::kUnavailable, undisputed.error().message);
   }
   if (!permission_->holds()) {

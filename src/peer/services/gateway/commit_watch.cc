@@ -5,7 +5,7 @@
 
 namespace grapevine::services {
 
-// First registered, then searched for: a block that is judged in between is not missed.
+// First registered, then searched for: a block that is validated in between is not missed.
 base::Handle CommitWatch::Wait(const std::string& transaction, Done<Commit> done) {
   if (waiting_.empty()) {
     next_block_ = channel_.height();

@@ -19,9 +19,9 @@ namespace grapevine::services {
 class CommitWatch {
  public:
   // `channel` and `outcomes` are borrowed and must outlive this object.
-  CommitWatch(follower::ChannelView& channel, OutcomeReader& outcomes) : channel_(channel), outcomes_(outcomes) {}
+  CommitWatch(committer::ChannelView& channel, OutcomeReader& outcomes) : channel_(channel), outcomes_(outcomes) {}
 
-  // `done` runs as soon as a judged block has the transaction, as an event of its own; of several the first counts.
+  // `done` runs as soon as a validated block has the transaction, as an event of its own; of several the first counts.
   // Destroying the handle suppresses it. An error if blocks cannot be read.
   base::Handle Wait(const std::string& transaction, Done<Commit> done);
   // Reports a block that is not validated yet. It is held only while clients wait.
@@ -43,7 +43,7 @@ class CommitWatch {
   void TellAll(const base::Error& error);
   void Forget(const std::string& transaction, std::uint64_t id);
 
-  follower::ChannelView& channel_;
+  committer::ChannelView& channel_;
   OutcomeReader& outcomes_;
   std::uint64_t next_id_ = 0;
   std::unordered_map<std::string, Waiters> waiting_;  // by transaction

@@ -51,7 +51,7 @@ std::vector<Standing> StandingsOf(const std::vector<RankedPeer>& peers,
 
 // Plans among all members of the channel. A worker does that, because it takes longer in a larger channel.
 struct EndorsementSearch {
-  void Run(const follower::JudgedState& state) {
+  void Run(const committer::StateView& state) {
     endorsers = InOrder(peers->others, random);
     InsertSelf(endorsers, peers->self, height);
     std::vector<Member> members;
@@ -84,13 +84,13 @@ struct EndorsementSearch {
 void EndorseCall::Start() {
   members_ = ListPeers(context_, channel_, request_.chaincode);
   can_pass_on_ = std::ranges::any_of(members_->Of(context_.identity.msp->id()), &RankedPeer::takes_calls);
-  current_height_ = channel_.judged.current_height();
+  current_height_ = channel_.view.current_height();
   // A Fabric sibling's gateway could choose a peer whose private answer would be discarded.
   const bool runs_at_grapevine =
       members_->self.has_chaincode || RunsAtGrapevine(context_.identity.msp->id(), *members_);
   if (can_pass_on_ && (!current_height_ || !runs_at_grapevine)) return PassOn();
   if (!current_height_ && request_.organizations.empty()) {
-    return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + channel_.judged.NotCurrent().message);
+    return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + channel_.view.NotCurrent().message);
   }
   request_.organizations.empty() ? AskFirst() : AskNamed();
 }
@@ -100,7 +100,7 @@ void EndorseCall::PassOn() { call_.Run(std::make_unique<RelayedCall>(context_, c
 
 void EndorseCall::SetEndorsers(std::vector<RankedPeer> others, bool with_self) {
   endorsers_ = InOrder(std::move(others), context_.environment.random);
-  if (with_self) InsertSelf(endorsers_, members_->self, channel_.judged.height());
+  if (with_self) InsertSelf(endorsers_, members_->self, channel_.view.height());
 }
 
 void EndorseCall::AskFirst() {
@@ -167,11 +167,11 @@ void EndorseCall::FindOthersWhenCurrent() {
     FindOthers();
   };
   // Transient data goes only to the members of collections.
-  follower::ChannelView& judged = channel_.judged;
-  const std::uint64_t needed = request_.has_transient_data ? judged.collections_height({}) : 0;
-  auto waiting = needed > judged.height() && DependsOnCollections(Transaction(/*is_guess=*/false))
-                     ? judged.RequireHeight(needed, find)
-                     : judged.AwaitHeight(std::min(current_height_, judged.current_height()), find);
+  committer::ChannelView& view = channel_.view;
+  const std::uint64_t needed = request_.has_transient_data ? view.collections_height({}) : 0;
+  auto waiting = needed > view.height() && DependsOnCollections(Transaction(/*is_guess=*/false))
+                     ? view.RequireHeight(needed, find)
+                     : view.AwaitHeight(std::min(current_height_, view.current_height()), find);
   if (!waiting) return FindOthers();
   asked_.clear();
   pending_ = std::move(*waiting);
@@ -180,17 +180,17 @@ void EndorseCall::FindOthersWhenCurrent() {
 void EndorseCall::FindOthers(bool is_guess) {
   asked_.clear();
   if (!is_guess) refusal_.reset();
-  config_ = channel_.judged.config();
+  config_ = channel_.view.config();
   const auto search =
       std::make_shared<EndorsementSearch>(EndorsementSearch{.transaction = Transaction(is_guess),
                                                             .peers = ListPeers(context_, channel_, request_.chaincode),
                                                             .identities = channel_.identities,
                                                             .config = config_,
-                                                            .height = channel_.judged.height(),
+                                                            .height = channel_.view.height(),
                                                             .outcomes = Outcomes(),
                                                             .random = context_.environment.random.Split()});
-  pending_ = channel_.judged.ReadState(
-      [search](const follower::JudgedState& state) {
+  pending_ = channel_.view.ReadState(
+      [search](const committer::StateView& state) {
         search->Run(state);
         return true;
       },
@@ -298,7 +298,7 @@ void EndorseCall::Continue() {
   }
   if (plan_->is_complete()) {
     // Another configuration may require other endorsers, too.
-    const bool is_settled = !request_.organizations.empty() || config_ == channel_.judged.config();
+    const bool is_settled = !request_.organizations.empty() || config_ == channel_.view.config();
     return is_settled ? Finish() : FindOthersWhenCurrent();
   }
   EndorsementPlan::Endorsers next = plan_->Ask();

@@ -41,8 +41,8 @@ void EndorserQuestion::CatchUp(GatewayContext& context, GatewayChannel& channel,
     End(base::Fail(base::ErrorCode::kUnavailable,
                    "this peer lacks block {}, whose commit it has reported: ask another peer", height - 1));
   });
-  growth_ = channel.judged.OnGrowth([this, &channel, height, ask = std::move(ask)] {
-    if (channel.judged.height() < height) return;
+  growth_ = channel.view.OnGrowth([this, &channel, height, ask = std::move(ask)] {
+    if (channel.view.height() < height) return;
     timeout_.Reset();
     ask();
     growth_.Reset();

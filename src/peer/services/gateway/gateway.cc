@@ -53,14 +53,14 @@ class Gateway::Impl {
                                                           .long_dial_timeout = config.long_dial_timeout}),
                  .find_orderers = parts.find_orderers,
                  .channels = {parts.channels,
-                              [environment](const std::string&, follower::ChannelView& view) {
+                              [environment](const std::string&, committer::ChannelView& view) {
                                 return std::make_unique<GatewayChannel>(environment, view);
                               },
                               std::bind_front(&Impl::EndCalls, this)}},
         server_(parts.server),
         views_(parts.channels) {
     // A peer without channels has had no reason to meet other organisations.
-    first_channel_ = views_.opened.Add([this](const std::string&, const follower::ChannelView&) {
+    first_channel_ = views_.opened.Add([this](const std::string&, const committer::ChannelView&) {
       if (views_.Names().size() == 1) context_.started = context_.environment.executor.Now();
     });
     Serve(ServedTo(base::Audience::kChannelPolicy, methods::kEvaluate), [this](GatewayCall& call) {
@@ -178,7 +178,7 @@ class Gateway::Impl {
 
   GatewayContext context_;
   base::Server& server_;
-  follower::ChannelViews& views_;
+  committer::ChannelViews& views_;
   base::Handle first_channel_;
   bool stopped_ = false;
   RefusalPace refusals_;

@@ -58,7 +58,7 @@ struct GatewayConfig {
 struct GatewayParts {
   base::Server& server;
   base::Transport& transport;        // to other peers
-  follower::ChannelViews& channels;  // Calls about a channel that closes end with UNAVAILABLE.
+  committer::ChannelViews& channels;  // Calls about a channel that closes end with UNAVAILABLE.
   const Members& members;
   LocalQueries* queries = nullptr;  // null: all are passed on
   // Whether channels are still to come, as while a peer starts: a client that asks for an unknown one is told to try
@@ -69,7 +69,7 @@ struct GatewayParts {
   std::function<OrderingService(const std::string& channel)> find_orderers = {};
 };
 
-// Serves the methods from construction to destruction. CommitStatus and ChaincodeEvents are answered from the judged
+// Serves the methods from construction to destruction. CommitStatus and ChaincodeEvents are answered from the validated
 // blocks. What chaincodes are asked that this peer runs itself (Members: it names them) is answered here: Evaluate by
 // `queries` first, Endorse with the endorsements of all peers that the policies ask for. Transactions go to the
 // ordering service. Other calls are passed on, as they are, to a Fabric peer of the own organisation, and its answer

@@ -28,8 +28,8 @@ namespace grapevine::services {
 
 // What the gateway keeps in each channel.
 struct GatewayChannel {
-  GatewayChannel(const base::Environment& environment, follower::ChannelView& channel)
-      : judged(channel),
+  GatewayChannel(const base::Environment& environment, committer::ChannelView& channel)
+      : view(channel),
         outcomes(environment, channel),
         commits(channel, outcomes),
         settled(environment.executor, channel),
@@ -37,9 +37,9 @@ struct GatewayChannel {
 
   // Returns whether a peer may lack a commit that this gateway has told a client of.
   bool IsBehind(const Member& peer) const { return peer.is_self ? is_behind() : progress.IsBehind(peer); }
-  bool is_behind() const { return judged.height() < progress.height(); }
+  bool is_behind() const { return view.height() < progress.height(); }
 
-  follower::ChannelView& judged;
+  committer::ChannelView& view;
   OutcomeReader outcomes;
   CommitWatch commits;
   PeerProgress progress{};
@@ -67,7 +67,7 @@ struct GatewayContext {
   PeerConnections peers;
   std::unique_ptr<OrdererLinks> orderers;  // null: not reached from here
   std::function<OrderingService(const std::string& channel)> find_orderers;
-  follower::PerChannel<follower::ChannelView, GatewayChannel> channels;
+  committer::PerChannel<committer::ChannelView, GatewayChannel> channels;
   base::SteadyTime started = environment.executor.Now();
   SharedLimit running{config.max_calls};  // evaluations and endorsements
   SharedLimit submissions{config.max_waiting};

@@ -9,9 +9,9 @@
 namespace grapevine::services {
 namespace {
 
-base::Result<BlockOutcomePtr> OutcomeOfHeldBlock(const follower::JudgedState& state, std::uint64_t number,
+base::Result<BlockOutcomePtr> OutcomeOfHeldBlock(const committer::StateView& state, std::uint64_t number,
                                                  base::ByteView held) {
-  const auto* const blocks = dynamic_cast<const follower::JudgedBlocks*>(&state);
+  const auto* const blocks = dynamic_cast<const committer::ValidatedBlocks*>(&state);
   if (blocks == nullptr) {  // Other states have the codes only within their blocks.
     const auto block = state.Read(number);
     return block ? ReadOutcome(*block) : std::unexpected(block.error());
@@ -59,7 +59,7 @@ base::Handle OutcomeReader::Begin(std::uint64_t first, std::uint64_t last) {
   auto complete = [this, first](const base::Result<Run>& run) { Complete(first, run); };
   if (const auto held = held_.extract(first)) {
     return channel_.ReadState(
-        [first, block = held.mapped()](const follower::JudgedState& state) -> base::Result<Run> {
+        [first, block = held.mapped()](const committer::StateView& state) -> base::Result<Run> {
           GRAPEVINE_ASSIGN(auto&& outcome, OutcomeOfHeldBlock(state, first, block));
           return Run{std::move(outcome)};
         },
@@ -97,7 +97,7 @@ base::Handle OutcomeReader::FindCommit(const std::string& transaction, Done<Comm
     return AnswerWithKept(environment_.executor, commit, std::move(done));
   }
   return channel_.ReadState(
-      [transaction](const follower::JudgedState& state) -> base::Result<Commit> {
+      [transaction](const committer::StateView& state) -> base::Result<Commit> {
         GRAPEVINE_ASSIGN(const auto& found, state.FindValidated(transaction));
         return Commit{.block = found.block, .code = static_cast<std::uint8_t>(found.validation_code)};
       },

@@ -27,7 +27,7 @@ struct Commit {
 class OutcomeReader {
  public:
   // `channel` is borrowed and must outlive it.
-  OutcomeReader(const base::Environment& environment, follower::ChannelView& channel)
+  OutcomeReader(const base::Environment& environment, committer::ChannelView& channel)
       : environment_(environment), channel_(channel) {}
 
   // Reads the outcome of block `number`, which is below the channel's height. `done` runs as an event of its own;
@@ -37,7 +37,7 @@ class OutcomeReader {
   // `last` only if another caller has asked for more.
   using Run = std::vector<BlockOutcomePtr>;
   base::Handle ReadRun(std::uint64_t first, std::uint64_t last, Done<Run> done);
-  // Finds the outcome of the first judged block that has the transaction; kNotFound if none does.
+  // Finds the outcome of the first validated block that has the transaction; kNotFound if none does.
   base::Handle Find(const std::string& transaction, Done<BlockOutcomePtr> done);
   // Finds only what became of that transaction, which takes no reading of its block.
   base::Handle FindCommit(const std::string& transaction, Done<Commit> done);
@@ -62,7 +62,7 @@ class OutcomeReader {
   void Complete(std::uint64_t first, const base::Result<Run>& run);
 
   base::Environment environment_;
-  follower::ChannelView& channel_;
+  committer::ChannelView& channel_;
   std::map<std::uint64_t, std::shared_ptr<Pending>> pending_;
   std::deque<BlockOutcomePtr> kept_;  // oldest first
   std::map<std::uint64_t, base::Bytes> held_;

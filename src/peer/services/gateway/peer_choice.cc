@@ -14,7 +14,7 @@ namespace {
 std::uint64_t SufficientHeight(const std::vector<Member>& members, GatewayChannel& channel) {
   std::uint64_t highest = 0;
   for (const Member& member : members) highest = std::max(highest, member.height);
-  return highest > channel.judged.height() ? highest : channel.settled.Get();
+  return highest > channel.view.height() ? highest : channel.settled.Get();
 }
 
 // Takes it out of the list. This peer is missing while it has not told the others that it takes part.
@@ -32,7 +32,7 @@ Member TakeSelf(const Members& known, std::vector<Member>& members) {
 
 MemberList ListMembers(const GatewayContext& context, const GatewayChannel& channel) {
   MemberList list;
-  list.others = context.members.OfChannel(channel.judged.config()->channel_id());
+  list.others = context.members.OfChannel(channel.view.config()->channel_id());
   list.self = TakeSelf(context.members, list.others);
   if (channel.is_behind()) {
     for (Member& member : list.others) member.height = channel.progress.HeightOf(member);

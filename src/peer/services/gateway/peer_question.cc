@@ -27,7 +27,7 @@ PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, con
       request_(std::move(request)),
       done_(std::move(done)),
       lag_(lag) {
-  const std::uint64_t height = channel.judged.height();
+  const std::uint64_t height = channel.view.height();
   if (lag == Lag::kRefuse) {
     FindNewestCommit(height, height - std::min(height, kMaxSearchedBlocks));
   } else {
@@ -52,7 +52,7 @@ void PeerQuestion::LetCatchUp() {
   if (known_height_ >= channel_.progress.height()) return Ask();
   ::gateway::CommitStatusRequest request;
   request.set_transaction_id(channel_.progress.transaction());
-  request.set_channel_id(channel_.judged.config()->channel_id());
+  request.set_channel_id(channel_.view.config()->channel_id());
   request.set_identity(context_.identity.identity.ToString());
   const base::Bytes question(request.SerializeAsString());
   pending_ = context_.identity.crypto.Sign(question, [this, question](const base::Result<base::Bytes>& signature) {

@@ -154,7 +154,7 @@ bool RelayedCall::IsBestHere() const {
   // Heights decide only within the organisation, because other organisations hold other private data.
   const RankedPeer& best = peers_.back();
   return IsAnsweredHereOnly(request_.chaincode) || !IsOwn(best) || !RunsChaincode(best, request_.chaincode) ||
-         !KnowsMore(best, channel_->judged.height());
+         !KnowsMore(best, channel_->view.height());
 }
 
 void RelayedCall::AskHere() {
@@ -166,7 +166,7 @@ void RelayedCall::AskOrderers() {
   submission_.emplace(
       context_.environment, *context_.orderers, context_.find_orderers(request_.channel), envelope_,
       [this](const base::Result<BroadcastAnswer>& answer) { TakeOrderersAnswer(answer); },
-      msp::CountConsenters(*channel_->judged.config()));
+      msp::CountConsenters(*channel_->view.config()));
   if (!peers_.empty()) WatchUpload();
 }
 

@@ -12,7 +12,7 @@ namespace grapevine::services {
 class SettledHeight {
  public:
   // `executor` and the channel are borrowed and must outlive this object.
-  SettledHeight(const base::Executor& executor, const follower::ChannelView& channel)
+  SettledHeight(const base::Executor& executor, const committer::ChannelView& channel)
       : executor_(executor),
         channel_(channel),
         sampled_at_(executor.Now()),
@@ -34,7 +34,7 @@ class SettledHeight {
   static constexpr base::Duration kAge = std::chrono::seconds(10);
 
   const base::Executor& executor_;
-  const follower::ChannelView& channel_;
+  const committer::ChannelView& channel_;
   base::SteadyTime sampled_at_;
   std::uint64_t sample_;
   std::uint64_t settled_;

@@ -16,9 +16,9 @@ void SubmitCall::Start() {
   std::string id = RepeatableIdOf(request_.envelope, request_.channel);
   if (channel == nullptr || id.empty()) return Relay();
   lookup_limit_ = context_.environment.executor.After(kMaxIdLookup, [this] { Relay(); });
-  step_ = channel->judged.ReadState(
-      [id = std::move(id)](const follower::JudgedState& state) { return state.HasTransaction(id).value_or(false); },
-      [this, channel](bool is_committed) { is_committed ? CheckWriter(channel->judged.config()) : Relay(); });
+  step_ = channel->view.ReadState(
+      [id = std::move(id)](const committer::StateView& state) { return state.HasTransaction(id).value_or(false); },
+      [this, channel](bool is_committed) { is_committed ? CheckWriter(channel->view.config()) : Relay(); });
 }
 
 void SubmitCall::CheckWriter(const msp::ChannelConfigPtr& config) {

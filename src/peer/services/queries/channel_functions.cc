@@ -32,7 +32,7 @@ Result<std::string> BlockOrReason(const Result<base::Bytes>& block, const std::s
               texts::kNotInIndex, key);
 }
 
-Result<base::Bytes> ReadByNumber(const follower::JudgedState& state, const std::string& argument) {
+Result<base::Bytes> ReadByNumber(const committer::StateView& state, const std::string& argument) {
   const auto parsed = base::ParseNumber<std::uint64_t>(argument);
   if (!parsed) return Fail(ErrorCode::kInvalid, "Failed to parse the block number");
   const std::uint64_t number = *parsed == std::numeric_limits<std::uint64_t>::max() ? state.height() - 1 : *parsed;
@@ -68,10 +68,10 @@ Result<std::string> GetTransaction(const ChannelQuestion& question) {
 
 // Returns a common.BlockchainInfo. Until a block follows the snapshot, the snapshot tells the hashes.
 Result<std::string> GetChainInfo(const ChannelQuestion& question) {
-  const follower::JudgedState& state = question.state;
+  const committer::StateView& state = question.state;
   wire::FieldWriter info;
   info.Integer(1, state.height());
-  if (const follower::SnapshotInfo* last = state.beginning();
+  if (const committer::SnapshotInfo* last = state.beginning();
       last != nullptr && state.height() == state.first_block()) {
     info.Bytes(2, last->last_block_hash).Bytes(3, last->previous_block_hash);
   } else {

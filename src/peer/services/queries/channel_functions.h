@@ -10,7 +10,7 @@
 namespace grapevine::services {
 
 struct ChannelQuestion {
-  const follower::JudgedState& state;
+  const committer::StateView& state;
   const std::string& argument;  // follows the name of the channel; empty if there is none
   std::uint64_t config_number;  // names the block that brought the configuration in force
 };

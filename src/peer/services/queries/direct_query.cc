@@ -69,7 +69,7 @@ Result<json> TakeQueryRows(endorsement::RowSource& rows, const DirectQuery& quer
 
 }  // namespace
 
-Result<json> RunDirectQuery(const follower::JudgedState& state, const DirectQuery& query) {
+Result<json> RunDirectQuery(const committer::StateView& state, const DirectQuery& query) {
   if (query.text.size() > kMaxDirectQueryBytes) {
     return Fail(ErrorCode::kExhausted, "the query has {} bytes, and may have {}", query.text.size(),
                 kMaxDirectQueryBytes);

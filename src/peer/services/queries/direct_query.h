@@ -32,6 +32,6 @@ struct DirectQuery {
 // Returns {"entries": [{"key", "value" or "valueBase64"}], "documentsRead", "scan", "keepsIndexes"}, and if they apply
 // "index" (a name), "suggestedIndex" (the text of a file), "sortLacksIndex" and "bookmark" (where the rest begins). It
 // blocks on the disk. kInvalid names the place of a mistake, and kExhausted the bound that was reached.
-base::Result<nlohmann::json> RunDirectQuery(const follower::JudgedState& state, const DirectQuery& query);
+base::Result<nlohmann::json> RunDirectQuery(const committer::StateView& state, const DirectQuery& query);
 
 }  // namespace grapevine::services

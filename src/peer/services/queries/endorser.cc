@@ -29,7 +29,7 @@ base::UnaryResult RefusalWith(base::StatusCode code, std::string message) {
 }
 
 std::unique_ptr<endorsement::Endorser> MakeQueryEndorser(const base::Environment& environment,
-                                                         follower::ChannelViews& channels,
+                                                         committer::ChannelViews& channels,
                                                          const EndorserIdentity& identity) {
   return std::make_unique<endorsement::Endorser>(
       environment, endorsement::EndorserConfig(),
@@ -40,7 +40,7 @@ std::unique_ptr<endorsement::Endorser> MakeQueryEndorser(const base::Environment
 }  // namespace
 
 ProposalService::ProposalService(const base::Environment& environment, base::Server& server,
-                                 follower::ChannelViews& channels, EndorserIdentity identity,
+                                 committer::ChannelViews& channels, EndorserIdentity identity,
                                  ProposalServiceConfig config, endorsement::Endorser* chaincodes,
                                  ChannelControl* control)
     : executor_(environment.executor),

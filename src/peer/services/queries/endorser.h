@@ -51,7 +51,7 @@ class ProposalService final : public LocalQueries {
   // `server` and `channels` are borrowed and must outlive it, as must `chaincodes`, which has the same channels.
   // Without `chaincodes` only queries of system chaincodes are answered, all else with UNIMPLEMENTED, so that clients
   // turn to another peer. `control` lets administrators join channels; it is borrowed too.
-  ProposalService(const base::Environment& environment, base::Server& server, follower::ChannelViews& channels,
+  ProposalService(const base::Environment& environment, base::Server& server, committer::ChannelViews& channels,
                   EndorserIdentity identity, ProposalServiceConfig config = {},
                   endorsement::Endorser* chaincodes = nullptr, ChannelControl* control = nullptr);
   ProposalService(const ProposalService&) = delete;

@@ -16,7 +16,7 @@ namespace grapevine::services {
 inline constexpr char kRichQueryFunction[] = "Query";
 
 struct StateCall {
-  const follower::JudgedState& state;
+  const committer::StateView& state;
   const std::vector<std::string>& arguments;                     // behind the function
   std::shared_ptr<const endorsement::PackageIndexes> indexes{};  // for a rich query
 };

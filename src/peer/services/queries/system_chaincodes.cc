@@ -53,26 +53,26 @@ Result<void> CheckReadAccess(const msp::ChannelConfig& config, const std::string
 class SystemChaincodes::Reading {
  public:
   // It runs on a worker, and checks the client against `config`.
-  using Query = std::function<protos::Response(const follower::JudgedState& state, const msp::ChannelConfig& config,
+  using Query = std::function<protos::Response(const committer::StateView& state, const msp::ChannelConfig& config,
                                                std::uint64_t config_number)>;
 
   // The query waits until the stored blocks are validated if `needs_current` is set.
-  static base::Handle Start(const follower::ChannelViews& channels, const std::string& name, bool needs_current,
+  static base::Handle Start(const committer::ChannelViews& channels, const std::string& name, bool needs_current,
                             Query query, Respond done) {
     auto reading = std::make_unique<Reading>(channels, name, std::move(query), std::move(done));
     reading->Begin(needs_current);
     return base::Handle([reading = std::move(reading)]() mutable { reading.reset(); });
   }
 
-  Reading(const follower::ChannelViews& channels, std::string name, Query query, Respond done)
+  Reading(const committer::ChannelViews& channels, std::string name, Query query, Respond done)
       : channels_(channels), name_(std::move(name)), query_(std::move(query)), done_(std::move(done)) {}
 
  private:
   void Begin(bool needs_current) {
-    follower::ChannelView& channel = *channels_.Find(name_);
+    committer::ChannelView& channel = *channels_.Find(name_);
     if (!needs_current && !channel.is_disputed()) return Read(channel);
     auto waiting = channel.AwaitHeight(channel.current_height(), [this](const Result<void>& reached) {
-      const follower::ChannelView* const now = channels_.Find(name_);
+      const committer::ChannelView* const now = channels_.Find(name_);
       if (reached && now != nullptr) return Read(*now);
       End(ErrorResponse(reached ? kLeft : reached.error().message, kUnavailable));
     });
@@ -80,12 +80,12 @@ class SystemChaincodes::Reading {
     pending_ = std::move(*waiting);
   }
 
-  void Read(const follower::ChannelView& channel) {
+  void Read(const committer::ChannelView& channel) {
     const msp::ChannelConfigPtr config = channel.config();
     pending_ = channel.ReadState([query = query_, config, number = channel.config_number()](
-                                     const follower::JudgedState& state) { return query(state, *config, number); },
+                                     const committer::StateView& state) { return query(state, *config, number); },
                                  [this, config](protos::Response response) {
-                                   const follower::ChannelView* const now = channels_.Find(name_);
+                                   const committer::ChannelView* const now = channels_.Find(name_);
                                    if (now == nullptr) return End(ErrorResponse(kLeft, kUnavailable));
                                    // A configuration block that came meanwhile may have revoked the client, and the
                                    // state may already be newer.
@@ -99,7 +99,7 @@ class SystemChaincodes::Reading {
 
   static constexpr const char* kLeft = "the peer leaves the channel";
 
-  const follower::ChannelViews& channels_;
+  const committer::ChannelViews& channels_;
   const std::string name_;
   const Query query_;
   Respond done_;
@@ -107,7 +107,7 @@ class SystemChaincodes::Reading {
 };
 
 SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
-                                   const follower::ChannelViews& channels, msp::MspPtr own, ChannelControl* control)
+                                   const committer::ChannelViews& channels, msp::MspPtr own, ChannelControl* control)
     : environment_(environment), endorser_(endorser), channels_(channels), own_(std::move(own)), control_(control) {
   for (const validation::SystemName& system : validation::kSystemNames) {
     if (NeedsNoSimulation(system.name)) endorser_.AddSystemChaincode(std::string(system.name), *this);
@@ -175,7 +175,7 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
   return Reading::Start(
       channels_, proposal.channel, /*needs_current=*/true,
       [query, indexes, slot, arguments = std::move(arguments), request = proposal.request](
-          const follower::JudgedState& state, const msp::ChannelConfig& config, std::uint64_t) {
+          const committer::StateView& state, const msp::ChannelConfig& config, std::uint64_t) {
         if (const auto allowed = CheckReadAccess(config, query->resource, request); !allowed) {
           return ErrorResponse("Failed to authorize invocation due to failed ACL check: " + allowed.error().message);
         }
@@ -199,7 +199,7 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   if (auto why = DescribeUnready(arguments[1])) return Refuse(std::move(done), std::move(*why), kUnavailable);
   const std::string name = Printable(arguments[1]);
   const std::string denied = fmt::format("access denied for [{}][{}]: ", function, name);
-  const follower::ChannelView* const channel = channels_.Find(arguments[1]);
+  const committer::ChannelView* const channel = channels_.Find(arguments[1]);
   if (channel == nullptr) {
     return Refuse(std::move(done), is_qscc
                                        ? "Invalid chain ID, " + name
@@ -211,7 +211,7 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   return Reading::Start(
       channels_, arguments[1], needs_current,
       [query, resource, denied, is_qscc, argument = arguments.size() > 2 ? arguments[2] : "",
-       request = proposal.request](const follower::JudgedState& state, const msp::ChannelConfig& config,
+       request = proposal.request](const committer::StateView& state, const msp::ChannelConfig& config,
                                    std::uint64_t number) {
         const auto allowed = CheckReadAccess(config, resource, request);
         if (allowed) return ResponseOf(query({.state = state, .argument = argument, .config_number = number}));

@@ -21,12 +21,12 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   // `own` is the MSP of the peer's organisation. `endorser` and `channels` are borrowed, and must outlive it.
   // `control` is borrowed too; null: clients join no channels.
   SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
-                   const follower::ChannelViews& channels, msp::MspPtr own, ChannelControl* control);
+                   const committer::ChannelViews& channels, msp::MspPtr own, ChannelControl* control);
   ~SystemChaincodes() override;
   SystemChaincodes(const SystemChaincodes&) = delete;
   SystemChaincodes& operator=(const SystemChaincodes&) = delete;
 
-  // Returns what clients are told if the peer is in the channel and has judged nothing of it yet.
+  // Returns what clients are told if the peer is in the channel and has validated nothing of it yet.
   std::optional<std::string> DescribeUnready(const std::string& channel) const;
 
   using Respond = std::move_only_function<void(protos::Response)>;
@@ -43,7 +43,7 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
 
   const base::Environment environment_;
   endorsement::Endorser& endorser_;
-  const follower::ChannelViews& channels_;
+  const committer::ChannelViews& channels_;
   const msp::MspPtr own_;
   ChannelControl* const control_;
   // Each rich query holds a copy until its job has ended, even if its client has left.

@@ -41,7 +41,7 @@ class OrdererBlocks {
   base::Environment environment_;
   const CheckReader check_;
   BlockResponses responses_;
-  follower::PerChannel<OrderedChannel, Source> sources_;
+  committer::PerChannel<OrderedChannel, Source> sources_;
   delivery::DeliverStreams streams_;
 };
 

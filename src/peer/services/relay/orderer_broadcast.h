@@ -53,7 +53,7 @@ class OrdererBroadcast {
   base::Environment environment_;
   OrdererBroadcastConfig config_;
   OrdererLinks links_;
-  follower::PerChannel<OrderedChannel, Relayed> channels_;  // Clients look their channel up again after each wait.
+  committer::PerChannel<OrderedChannel, Relayed> channels_;  // Clients look their channel up again after each wait.
   std::size_t pending_bytes_ = 0;
   SharedLimit streams_{config_.max_streams};
   msp::ProofTurns proofs_{environment_.executor};

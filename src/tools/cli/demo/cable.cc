@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -125,4 +125,4 @@ base::Handle Cable::ServeUnary(std::string method, std::function<void(std::uniqu
                             });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

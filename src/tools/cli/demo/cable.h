@@ -10,7 +10,7 @@
 #include "base/transport.h"
 #include "delivery/orderer_sources.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Wraps a peer's transport, server and dialer of orderers. While cut, nothing new gets through in either direction.
 // Streams to orderers break when it is cut; the caller of the cut closes the connections to peers. One executor; what
@@ -46,4 +46,4 @@ class Cable final : public base::Transport, public base::Server, public delivery
   std::set<OrdererStream*> streams_;  // order is of no importance: they are independent
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -28,7 +28,7 @@
 #include "os/signal_watch.h"
 #include "os/worker_pool.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -364,8 +364,8 @@ bool Demo::Finished() const {
   const std::uint64_t height = orderer_->chain().height();
   return std::ranges::all_of(peers_, [&](const auto& peer) {
     if (!peer->running() || peer->cut()) return true;
-    const follower::Follower* follower = peer->follower();
-    return peer->height() == height && follower != nullptr && follower->height() == height;
+    const committer::Committer* committer = peer->committer();
+    return peer->height() == height && committer != nullptr && committer->height() == height;
   });
 }
 
@@ -385,10 +385,10 @@ base::Result<void> Demo::CompareLedgers() {
     hashes.insert(peer->current_hash());
   }
   if (hashes.size() > 1) return base::Fail(ErrorCode::kInternal, "the chain hashes differ");
-  if (const follower::Follower* follower = peers_.front()->follower(); follower != nullptr) {
+  if (const committer::Committer* committer = peers_.front()->committer(); committer != nullptr) {
     std::uint64_t valid = 0;
     std::uint64_t invalid = 0;
-    for (const auto& [code, count] : follower->status().codes.transactions)
+    for (const auto& [code, count] : committer->status().codes.transactions)
       (code == "VALID" ? valid : invalid) += count;
     out_ << fmt::format("{} has validated {} transactions: {} valid, {} invalid\n", peers_.front()->name(),
                         valid + invalid, valid, invalid);
@@ -424,4 +424,4 @@ int RunDemo(const DemoOptions& options, std::ostream& out, std::ostream& err) {
   return 0;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "base/transport.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // What happens to one peer while the demo runs. Times count from the moment at which the blocks begin to flow.
 struct DemoFault {
@@ -50,4 +50,4 @@ struct DemoOptions {
 // SIGTERM came before. Takes these two signals, so that nothing temporary stays behind.
 int RunDemo(const DemoOptions& options, std::ostream& out, std::ostream& err);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "cli/demo/demo.h"
 #include "cli/subcommands.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 constexpr std::uint64_t kWatchedRate = 2;  // blocks per second that people can follow
@@ -90,4 +90,4 @@ void AddDemoCommand(CLI::App& app, CommandContext& context) {
   });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

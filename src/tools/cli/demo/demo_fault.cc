@@ -4,7 +4,7 @@
 #include "cli/demo/demo.h"
 #include "base/ascii.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 
@@ -49,4 +49,4 @@ base::Result<DemoFault> ParseDemoFault(const std::string& text) {
   return fault;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

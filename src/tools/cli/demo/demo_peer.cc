@@ -5,7 +5,7 @@
 
 #include "node/channel.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using namespace std::chrono_literals;  // NOLINT
@@ -173,9 +173,9 @@ std::uint64_t DemoPeer::height() const {
   return ledger == nullptr ? 0 : ledger->height();
 }
 
-const follower::Follower* DemoPeer::follower() const {
+const committer::Committer* DemoPeer::committer() const {
   node::Channel* joined = channel();
-  return joined == nullptr ? nullptr : joined->follower();
+  return joined == nullptr ? nullptr : joined->committer();
 }
 
 std::string DemoPeer::current_hash() const {
@@ -216,4 +216,4 @@ std::string DemoPeer::Row(base::Duration elapsed, const char* absence) {
   return fmt::format(kColumns, name_, running() ? state : absence, alive(), now, rate, delay(500), delay(990));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -19,7 +19,7 @@
 #include "membership/discovery.h"
 #include "msp/channel_config.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // What the nodes of the demo share.
 struct DemoWorld {
@@ -69,7 +69,7 @@ class DemoPeer {
 
   std::uint64_t height() const;
   // What became of the transactions; null unless it runs and has joined.
-  const follower::Follower* follower() const;
+  const committer::Committer* committer() const;
   std::string current_hash() const;  // raw
   // Running members that it sees alive; of its own organisation in the channel.
   std::size_t alive() const;
@@ -98,4 +98,4 @@ class DemoPeer {
   std::unique_ptr<HostedPeer> hosted_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "ledger/sealed_files.h"
 #include "msp/block.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using ledger::ReadState;
@@ -125,4 +125,4 @@ base::Result<base::Bytes> RecordedChain::Read(std::uint64_t number) const {
   return base::Bytes(ledger::SerializeBlock(record.block));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "base/files.h"
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Where to find a chain.
 struct RecordedChainFiles {
@@ -57,4 +57,4 @@ class RecordedChain {
   std::string first_hash_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 #include "base/access_table.h"
 #include "rpc/tls.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -49,4 +49,4 @@ base::Result<std::unique_ptr<ReplayOrderer>> ReplayOrderer::Start(base::Environm
   return orderer;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -15,7 +15,7 @@
 #include "delivery/deliver_service.h"
 #include "rpc/server.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct ReplayOrdererOptions {
   RecordedChainFiles chain;
@@ -53,4 +53,4 @@ class ReplayOrderer {
   std::unique_ptr<delivery::DeliverService> service_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 
 #include "endorsement/access.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -105,4 +105,4 @@ base::Handle ReplayChain::CheckAccess(base::Bytes identity, base::Bytes signatur
       std::move(done));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

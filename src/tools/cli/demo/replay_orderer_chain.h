@@ -13,7 +13,7 @@
 #include "delivery/deliver_service.h"
 #include "msp/channel_config.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // One executor; files are read and signatures verified on the workers.
 class ReplayChain final : public delivery::BlockChain {
@@ -64,4 +64,4 @@ class ReplayChain final : public delivery::BlockChain {
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -19,7 +19,7 @@
 #include "os/signal_watch.h"
 #include "os/worker_pool.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -132,4 +132,4 @@ void AddReplayOrdererCommand(CLI::App& app, CommandContext& context) {
       "    --tls-cert tls/server.crt --tls-key tls/server.key --tls-client-ca org1-tlsca.pem");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/transaction.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -115,4 +115,4 @@ base::Result<void> ApprovalSearch::Update(PeerClient& peer, const std::set<std::
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "client/lifecycle_client.h"
 #include "ledger/block.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using ApprovalsById = std::map<std::string, LifecycleClient::Approved>;  // The keys are MSP ids.
 
@@ -55,4 +55,4 @@ class ApprovalSearch {
   std::string gap_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "encoding/decode.h"
 #include "project/project_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace fs = std::filesystem;
 
@@ -209,4 +209,4 @@ void ChaincodeFiles::CheckGitIgnoreFile(const fs::path& file) {
   if (problem != nullptr) Note({base::ErrorCode::kInvalid, fmt::format("'{}' {}", file.native(), problem)});
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "base/result.h"
 #include "dev/sources/ignore_rules.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Joins the first few names for a message.
 std::string NameSomeFiles(const std::set<std::string>& files);
@@ -67,4 +67,4 @@ class ChaincodeFiles {
   base::Result<void> outcome_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

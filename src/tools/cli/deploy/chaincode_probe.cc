@@ -3,7 +3,7 @@
 #include "base/error_texts.h"
 #include "base/grpc_methods.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Peers give their own failures the same status as a chaincode's errors, so Fabric's messages are matched.
 ProbeOutcome InterpretProbeError(const std::string& message) {
@@ -29,4 +29,4 @@ ProbeOutcome ProbeChaincode(PeerClient& peer, const std::string& channel, const 
   return answer.has_endorsement() ? ProbeOutcome() : InterpretProbeError(answer.response().message());
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 
 #include "client/peer_client.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Contracts answer this function. Any other chaincode answers with an error, which also proves that it runs.
 inline constexpr char kProbedFunction[] = "org.hyperledger.fabric:GetMetadata";
@@ -30,4 +30,4 @@ ProbeOutcome InterpretProbeError(const std::string& message);
 ProbeOutcome ProbeChaincode(PeerClient& peer, const std::string& channel, const std::string& name,
                             base::Duration limit);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 
 #include "dev/dev_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace fs = std::filesystem;
 
@@ -99,4 +99,4 @@ void LinkSurroundings(const fs::path& folder, const std::string& prefix) {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

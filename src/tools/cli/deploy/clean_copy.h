@@ -7,7 +7,7 @@
 #include "cli/deploy/chaincode_files.h"
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns the outermost workspace of npm, Yarn or pnpm that has the folder, or else the folder.
 std::filesystem::path FindNodeWorkspace(const std::filesystem::path& folder);
@@ -20,4 +20,4 @@ base::Result<void> CopyProject(ChaincodeFiles& project, const std::filesystem::p
 // Fills the folders above a copy with links to their originals' entries, so that a path such as ../tsconfig.json works.
 void LinkSurroundings(const std::filesystem::path& folder, const std::string& prefix);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

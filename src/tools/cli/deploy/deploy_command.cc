@@ -22,7 +22,7 @@
 #include "dev/running_networks.h"
 #include "os/worker_pool.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -383,4 +383,4 @@ void AddDeployCommand(CLI::App& chaincode, CommandContext& context) {
   context.OnRun(command, [options, &context] { return RunDeploy(*options, context); });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

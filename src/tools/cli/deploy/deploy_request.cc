@@ -13,7 +13,7 @@
 #include "project/yaml_tree.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -200,4 +200,4 @@ Result<DeploymentWish> CompleteWish(const DeployRequest& request, const std::str
   return wish;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

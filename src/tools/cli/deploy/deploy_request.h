@@ -10,7 +10,7 @@
 #include "cli/deploy/deployment_plan.h"
 #include "dev/dev_plan.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // These are the options as they were typed.
 struct DeployArguments {
@@ -44,4 +44,4 @@ base::Result<DeployRequest> ReadDeployRequest(const DeployArguments& arguments, 
 // Returns the request's wish with its collections, and with the defaults of the project's entry for this channel.
 base::Result<DeploymentWish> CompleteWish(const DeployRequest& request, const std::string& channel);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -23,7 +23,7 @@
 #include "dev/dev_files.h"
 #include "launching/service_package.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -158,4 +158,4 @@ Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::
       .id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service, .build = std::move(build)};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

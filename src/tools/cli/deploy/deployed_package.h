@@ -10,7 +10,7 @@
 #include "cli/temporary_folder.h"
 #include "client/waiter.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Gets a line for the user, which may have any bytes.
 using SayLine = std::function<void(const std::string& line)>;
@@ -40,4 +40,4 @@ base::Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const
                                                   std::set<std::string> allowed_keys, Waiter& waiter,
                                                   const SayLine& say);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

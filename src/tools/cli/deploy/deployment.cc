@@ -15,7 +15,7 @@
 #include "validation/validation_code.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -393,4 +393,4 @@ ProbeOutcome Deployment::Probe(const DeploymentWish& wish) {
   return result;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

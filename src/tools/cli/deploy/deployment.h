@@ -15,7 +15,7 @@
 #include "cli/deploy/deployment_plan.h"
 #include "msp/channel_config.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct DeploymentStep {
   std::string kind{};  // "install", "approve" or "commit"
@@ -116,4 +116,4 @@ class Deployment {
   std::string last_line_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "client/policy_text.h"
 #include "peer/collection.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -506,4 +506,4 @@ bool CanEndorse(const std::set<std::string>& msp_ids, const ChaincodeTerms& term
   return CanSatisfy(msp_ids, facts.channel, path.starts_with('/') ? path : "/Channel/" + path);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "client/lifecycle_client.h"
 #include "common/configtx.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // What the chaincode's entry in grapevine-dev.yaml says, other than its collections.
 struct ProjectTerms {
@@ -108,4 +108,4 @@ bool CanCommit(const std::set<std::string>& msp_ids, const LifecycleFacts& facts
 // Tells whether they can satisfy the endorsement policy of the terms.
 bool CanEndorse(const std::set<std::string>& msp_ids, const ChaincodeTerms& terms, const LifecycleFacts& facts);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -21,7 +21,7 @@
 #include "project/project_files.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace fs = std::filesystem;
 using base::ErrorCode;
@@ -343,4 +343,4 @@ Result<void> ListFolderPackage(const std::string& folder, const std::string& out
   return PutFile(output + check::kPackageList, list);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "client/waiter.h"
 #include "dev/check/package_check.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr char kPackCommand[] = "dev-pack";
 
@@ -35,4 +35,4 @@ base::Result<FolderPackage> PackFolder(const std::string& folder, const std::str
 // folder cannot be packed, the list says why.
 base::Result<void> ListFolderPackage(const std::string& folder, const std::string& output);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 #include "cli/peer/run_tool.h"
 #include "project/project_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace fs = std::filesystem;
 
@@ -71,4 +71,4 @@ base::Result<std::string> GitListing::Run(std::vector<std::string> arguments, co
                           {"GIT_CONFIG_PARAMETERS", "'core.fsmonitor='"}}});
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns the nearest folder, from `folder` upwards, that has a .git, or else `otherwise`.
 std::filesystem::path FindWorkTree(const std::filesystem::path& folder, const std::filesystem::path& otherwise);
@@ -34,4 +34,4 @@ class GitListing {
   std::filesystem::path empty_repository_;  // It is set if the work tree's own repository is not used.
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "cli/deploy/chaincode_probe.h"
 #include "client/chaincode_status.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::json;
 
@@ -65,4 +65,4 @@ void AddStatusDetails(PeerClient& peer, const std::string& channel, bool is_name
   if (outcome.kind == kAwaitsInit) chaincode.emplace("missing", "it awaits Init: `grapevine chaincode invoke --init`");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

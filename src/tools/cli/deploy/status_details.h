@@ -6,11 +6,11 @@
 
 #include "client/peer_client.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // `chaincode` is an entry of DescribeChaincodeStatus. It gets "pending": [{the terms, "digest", "packages": by MSP id}]
 // and perhaps "unread". If the user has named it, it also gets "earlier": [{the terms, "packageId"}], and is asked
 // whether it answers. What the user may not ask for is absent. Blocks as PeerClient does.
 void AddStatusDetails(PeerClient& peer, const std::string& channel, bool is_named, nlohmann::json& chaincode);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

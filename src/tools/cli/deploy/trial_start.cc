@@ -11,7 +11,7 @@
 #include "rpc/socket.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -60,4 +60,4 @@ base::Result<void> TryToStart(const DeployedPackage& package, const std::string&
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,11 +5,11 @@
 
 #include "cli/deploy/deployed_package.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Runs only the build of a folder. Any other package passes, because a finished one may have a partner's code. The
 // process gets none of the caller's CORE_ variables. Blocks until it has ended. kInvalid names the way out.
 base::Result<void> TryToStart(const DeployedPackage& package, const std::string& msp_id, Waiter& waiter,
                               const SayLine& say);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -67,7 +67,7 @@ int main(int argc, char** argv) {
   }
   std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   if (argc > 0 && std::filesystem::path(argv[0]).filename() == "peer") arguments.insert(arguments.begin(), "peer");
-  return grapevine::app::RunCommandLine(
+  return grapevine::tools::RunCommandLine(
       {.version = GRAPEVINE_VERSION, .commit = GRAPEVINE_COMMIT, .is_optimised = kIsOptimised}, std::move(arguments),
       std::cout, std::cerr);
 }

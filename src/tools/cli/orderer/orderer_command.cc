@@ -5,7 +5,7 @@
 #include "cli/orderer/orderer_start.h"
 #include "cli/subcommands.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 void AddOrdererCommand(CLI::App& app, CommandContext& context) {
   CLI::App* orderer = app.add_subcommand("orderer", "An ordering service of one node, for development");
@@ -42,4 +42,4 @@ void AddOrdererCommand(CLI::App& app, CommandContext& context) {
   context.OnRun(*start, [&context, settings] { return RunOrderer(*settings, context.version, context.out); });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -21,7 +21,7 @@
 #include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -47,7 +47,7 @@ std::vector<std::string> PathsIn(std::string list) {
   return paths;
 }
 
-Result<void> ReadOrdererTls(const OrdererSettings& settings, runtime::OrdererOptions& options) {
+Result<void> ReadOrdererTls(const OrdererSettings& settings, standalone::OrdererOptions& options) {
   if (settings.admin_tls && !settings.tls) {
     return Fail(ErrorCode::kInvalid,
                 "both ports use one TLS certificate, so --admin-tls (ORDERER_ADMIN_TLS_ENABLED) needs --tls "
@@ -79,7 +79,7 @@ void WarnOfUnreadSettings(const runtime::ProcessEnvironment& variables, const ba
   }
 }
 
-void AnnounceOrderer(const runtime::Orderer& orderer, const std::string& version, std::ostream& out) {
+void AnnounceOrderer(const standalone::Orderer& orderer, const std::string& version, std::ostream& out) {
   const std::vector<std::string> channels = orderer.Channels();
   fmt::print(out, "grapevine {}: orderer for development (one node, not for production) at {}, admin port {}, {}\n",
              version, orderer.endpoint(), orderer.admin_endpoint().empty() ? "off" : orderer.admin_endpoint(),
@@ -90,14 +90,14 @@ void AnnounceOrderer(const runtime::Orderer& orderer, const std::string& version
 
 }  // namespace
 
-Result<runtime::OrdererOptions> ReadOrdererOptions(const OrdererSettings& settings) {
+Result<standalone::OrdererOptions> ReadOrdererOptions(const OrdererSettings& settings) {
   if (settings.msp_id.empty() || settings.msp_folder.empty()) {
     return Fail(ErrorCode::kInvalid,
                 "the orderer needs an identity: give --msp-id and --msp (ORDERER_GENERAL_LOCALMSPID and "
                 "ORDERER_GENERAL_LOCALMSPDIR); orderer.yaml is not read");
   }
   const bool needs_brackets = settings.host.contains(':') && !settings.host.starts_with('[');
-  runtime::OrdererOptions options{
+  standalone::OrdererOptions options{
       .msp_id = settings.msp_id,
       .listen_address = fmt::format("{}:{}", needs_brackets ? "[" + settings.host + "]" : settings.host, settings.port),
       .admin_listen_address = settings.admin_address,
@@ -135,7 +135,7 @@ Result<void> RunOrderer(const OrdererSettings& settings, const std::string& vers
   const runtime::SignalWatch interrupt(loop, SIGINT, [&] { loop.Stop(); });
   runtime::WorkerPool workers(loop, kOrderingWorkers);
   const auto orderer =
-      runtime::Orderer::Open({.loop = loop, .workers = workers, .files = files, .log = log}, std::move(options));
+      standalone::Orderer::Open({.loop = loop, .workers = workers, .files = files, .log = log}, std::move(options));
   if (!orderer) return std::unexpected(orderer.error());
   base::Result<std::unique_ptr<runtime::OperationsServer>> operations;
   if (!settings.operations_address.empty()) {
@@ -154,4 +154,4 @@ Result<void> RunOrderer(const OrdererSettings& settings, const std::string& vers
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "standalone/orderer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The defaults are those of Fabric's sample orderer.yaml, except that there is no operations endpoint.
 struct OrdererSettings {
@@ -28,9 +28,9 @@ struct OrdererSettings {
 };
 
 // Reads the files that the settings name. Errors name the flag and the variable.
-base::Result<runtime::OrdererOptions> ReadOrdererOptions(const OrdererSettings& settings);
+base::Result<standalone::OrdererOptions> ReadOrdererOptions(const OrdererSettings& settings);
 
 // Serves until SIGTERM or SIGINT, and writes one line to `out` when it is ready.
 base::Result<void> RunOrderer(const OrdererSettings& settings, const std::string& version, std::ostream& out);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -14,7 +14,7 @@
 #include "orderer/ab.pb.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -210,4 +210,4 @@ std::vector<PeerCommand> BlockCommands() {
        RunUpdate}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "client/user_json.h"
 #include "encoding/json_error.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -114,4 +114,4 @@ Result<std::map<std::string, std::string>> ParseTransientMap(const std::string& 
   return transient;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "client/printable.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 ClientLog::ClientLog(const runtime::ProcessEnvironment& environment, std::ostream& err) : err_(err) {
   const auto spec = runtime::ParseLogSpec(runtime::ReadVariable(environment, "FABRIC_LOGGING_SPEC"));
@@ -42,4 +42,4 @@ void ClientLog::Write(base::LogLevel level, std::string_view logger, std::string
   fmt::print(err_, "{}\n", FormatLogLine(pattern_, fields).value_or(message));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "operations/log_output.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class ClientLog {
  public:
@@ -33,4 +33,4 @@ class ClientLog {
   unsigned lines_ = 0;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

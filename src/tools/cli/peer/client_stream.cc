@@ -5,7 +5,7 @@
 
 #include "cli/peer/go_format.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 ClientStream::ClientStream(ClientConnection& connection, const char* method, std::string request)
     : waiter_(connection.waiter()), stream_(connection.connection().Open(method, {})) {
@@ -32,4 +32,4 @@ void ClientStream::Close() {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

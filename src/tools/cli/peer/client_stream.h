@@ -7,7 +7,7 @@
 
 #include "client/client_connection.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Calls block while they run the waiter's loop.
 class ClientStream final : private base::StreamHandler {
@@ -36,4 +36,4 @@ class ClientStream final : private base::StreamHandler {
   std::unique_ptr<base::Stream> stream_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

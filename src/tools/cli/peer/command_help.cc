@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using HelpRows = std::vector<std::pair<std::string, std::string>>;
@@ -42,4 +42,4 @@ std::string PeerHelp(const ParsedCommand& parsed) {
                      HelpSection("Available Commands", commands), HelpSection("Flags", flags));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

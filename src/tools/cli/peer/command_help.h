@@ -5,8 +5,8 @@
 
 #include "cli/peer/command_tree.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 std::string PeerHelp(const ParsedCommand& parsed);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 
 #include "config/value.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -144,4 +144,4 @@ Result<void> ParsedCommand::CheckRequired() const {
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "base/executor.h"
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class PeerSession;
 
@@ -79,4 +79,4 @@ class ParsedCommand {
   Words arguments_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -5,7 +5,7 @@
 
 #include "cli/peer/command_tree.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // These are below `peer channel`.
 std::vector<PeerCommand> JoinCommands();
@@ -26,4 +26,4 @@ inline constexpr PeerFlag kUpperChannelFlag{
 inline constexpr PeerFlag kChaincodeNameFlag{"name", 'n', FlagKind::kString, "Name of the chaincode"};
 inline constexpr PeerFlag kOutputFormatFlag{"output", 'O', FlagKind::kString, "json prints JSON"};
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

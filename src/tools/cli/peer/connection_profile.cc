@@ -9,7 +9,7 @@
 #include "client/grpc_target.h"
 #include "encoding/decode.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 YAML::Node ProfileMember(const YAML::Node& map, const std::string& name) {
@@ -76,4 +76,4 @@ base::Result<ProfilePeers> ReadConnectionProfile(std::string text, const std::st
                     base::FindInvisibleCause(text, error.mark.line + 1));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

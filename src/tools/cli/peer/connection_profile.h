@@ -7,7 +7,7 @@
 
 #include "cli/peer/peer_session.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct ProfilePeers {
   // These are the endorsing peers of the channel; if the profile lists no peers for it, the peer called `target`; and
@@ -23,4 +23,4 @@ struct ProfilePeers {
 base::Result<ProfilePeers> ReadConnectionProfile(std::string text, const std::string& channel,
                                                  const std::string& target);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

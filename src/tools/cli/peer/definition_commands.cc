@@ -12,7 +12,7 @@
 #include "client/policy_text.h"
 #include "client/user_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -223,4 +223,4 @@ std::vector<PeerCommand> DefinitionCommands() {
        RunQueryCommitted}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

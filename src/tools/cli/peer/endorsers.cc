@@ -9,7 +9,7 @@
 #include "base/grpc_methods.h"
 #include "client/user_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -128,4 +128,4 @@ Result<protos::Response> AskOnePeer(PeerSession& session, const ChaincodeRequest
   return peer.Ask(request, refusal);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

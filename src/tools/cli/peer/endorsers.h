@@ -7,7 +7,7 @@
 
 #include "cli/peer/peer_session.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns `flags` and those that choose peers.
 std::vector<PeerFlag> WithEndorserFlags(std::vector<PeerFlag> flags);
@@ -47,4 +47,4 @@ class Endorsers {
 base::Result<protos::Response> AskOnePeer(PeerSession& session, const ChaincodeRequest& request,
                                           std::string_view refusal);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "base/characters.h"
 #include "peer/collection.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 using google::protobuf::FieldDescriptor;
@@ -144,4 +144,4 @@ std::string GoText(const base::Status& status) {
                      is_cancelled ? "Canceled" : GoName(base::ToLower(base::ToString(status.code))), status.message);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

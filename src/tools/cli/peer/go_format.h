@@ -9,7 +9,7 @@
 #include "base/status.h"
 #include "peer/transaction.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns what encoding/json makes of the message's Go struct, which is not protobuf's own JSON: defaults are left
 // out, enums are numbers, and a oneof is an object with capitalised names.
@@ -21,4 +21,4 @@ std::string GoText(const protos::Response& response);
 // Returns gRPC's error: "rpc error: code = Unknown desc = ...".
 std::string GoText(const base::Status& status);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include "base/ascii.h"
 #include "client/user_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -86,4 +86,4 @@ Result<ChaincodeSource> CollectGoSource(const std::string& path) try {
   return Fail(ErrorCode::kInvalid, "the output of 'go list' cannot be read: {}", error.what());
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

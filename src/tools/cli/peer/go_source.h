@@ -5,10 +5,10 @@
 
 #include "client/source_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // `path` is a folder in a module, of which all is taken, with `vendor` if it has one. Any other path is a package for
 // `go list`, which is taken with the packages that it imports. Blocks on `go` and on the disk.
 base::Result<ChaincodeSource> CollectGoSource(const std::string& path);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

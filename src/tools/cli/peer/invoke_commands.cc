@@ -10,7 +10,7 @@
 #include "cli/peer/go_format.h"
 #include "cli/peer/submission.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -104,4 +104,4 @@ std::vector<PeerCommand> InvokeCommands() {
   return commands;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

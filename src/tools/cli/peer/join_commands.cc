@@ -11,7 +11,7 @@
 #include "client/user_files.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -125,4 +125,4 @@ std::vector<PeerCommand> JoinCommands() {
       {"list", "List the peer's channels", "", {}, RunChannelList}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "cli/peer/go_format.h"
 #include "client/lifecycle_client.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Blocks until the one peer that the flags choose has answered. `refusal` is as for Endorsers::Ask.
 template <typename Answer>
@@ -30,4 +30,4 @@ base::Result<void> PrintAnswer(PeerSession& session, const base::Result<Answer>&
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 
 #include "base/ascii.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 // These are the parts of Go's time layouts with their strftime formats. A part stands before its own prefixes.
@@ -128,4 +128,4 @@ base::Result<std::string> FormatLogLine(std::string_view pattern, const LogField
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Fabric's default pattern, without its colours.
 inline constexpr char kDefaultLogPattern[] =
@@ -30,4 +30,4 @@ struct LogFields {
 // whose format is not of the form [-0][WIDTH][.PRECISION]VERB with s or v, or for the id with d, v, x or X.
 base::Result<std::string> FormatLogLine(std::string_view pattern, const LogFields& fields);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "config/value.h"
 #include "orderer/ab.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -105,4 +105,4 @@ Result<void> Orderers::Broadcast(const std::string& envelope, std::string_view i
   return WithAdvice(outcome.error(), if_unknown);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

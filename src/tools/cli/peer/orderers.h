@@ -7,7 +7,7 @@
 
 #include "cli/peer/endorsers.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Calls block. The session must outlive it.
 class Orderers {
@@ -27,4 +27,4 @@ class Orderers {
   std::vector<std::unique_ptr<ClientConnection>> orderers_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "client/source_files.h"
 #include "client/user_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -139,4 +139,4 @@ std::vector<PeerCommand> PackageCommands() {
            WithEndorserFlags({target, id, folder}), RunGetInstalledPackage}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "cli/peer/peer_session.h"
 #include "client/printable.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 // Scripts and tools compare the version with releases of Fabric, so `peer` names the one that it follows.
@@ -109,4 +109,4 @@ int RunPeerProgram(const ProgramInfo& program, std::vector<std::string> words, s
   return done ? 0 : 1;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include "cli/command_line.h"
 #include "cli/peer/command_tree.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns all its commands.
 PeerCommand PeerCommandTree();
@@ -16,4 +16,4 @@ PeerCommand PeerCommandTree();
 // Runs what the words behind `peer` say, and returns the exit status.
 int RunPeerProgram(const ProgramInfo& program, std::vector<std::string> words, std::ostream& out, std::ostream& err);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

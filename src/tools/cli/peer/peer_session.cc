@@ -10,7 +10,7 @@
 #include "os/read_file.h"
 #include "runtime/peer_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -136,4 +136,4 @@ Result<std::unique_ptr<ClientConnection>> PeerSession::Dial(DialSettings setting
               settings.address, connection.error().message, has_tls ? "" : " (without TLS)");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

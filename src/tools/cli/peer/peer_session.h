@@ -14,7 +14,7 @@
 #include "client/client_user.h"
 #include "os/worker_pool.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct PeerTarget {
   std::string address{};  // empty: peer.address, with peer.tls.rootcert.file
@@ -69,4 +69,4 @@ class PeerSession {
   Waiter waiter_{loop_};
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

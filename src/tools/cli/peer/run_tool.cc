@@ -16,7 +16,7 @@
 #include "base/handle.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 std::vector<char*> NullEndedPointers(std::vector<std::string>& texts) {
@@ -92,4 +92,4 @@ base::Result<std::string> RunGo(const ToolCall& call) {
   return output;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

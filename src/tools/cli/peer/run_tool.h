@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // `go list` may have to download modules.
 inline constexpr std::chrono::minutes kToolTimeout{10};
@@ -26,4 +26,4 @@ base::Result<std::string> RunTool(const std::string& program, const ToolCall& ca
 // Runs `go` in that way. Its errors have the remedies for packaging.
 base::Result<std::string> RunGo(const ToolCall& call);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

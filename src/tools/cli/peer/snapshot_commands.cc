@@ -10,7 +10,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -94,4 +94,4 @@ std::vector<PeerCommand> SnapshotCommands() {
        RunSubmitRequest}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -17,7 +17,7 @@
 #include "services/gateway/prepared_transaction.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -165,4 +165,4 @@ Result<void> SubmitEndorsed(PeerSession& session, const Endorsed& endorsed, cons
   return WaitForCommits(watches, endorsed.transaction_id, advice);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

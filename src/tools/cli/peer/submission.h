@@ -4,7 +4,7 @@
 #include "cli/peer/endorsers.h"
 #include "cli/peer/orderers.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns `flags` and those that say whether and how long a command waits.
 std::vector<PeerFlag> WithWaitFlags(std::vector<PeerFlag> flags, bool waits_by_default);
@@ -14,4 +14,4 @@ std::vector<PeerFlag> WithWaitFlags(std::vector<PeerFlag> flags, bool waits_by_d
 base::Result<void> SubmitEndorsed(PeerSession& session, const Endorsed& endorsed, const Endorsers& endorsers,
                                   const Orderers& orderers);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

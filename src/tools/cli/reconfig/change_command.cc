@@ -13,7 +13,7 @@
 #include "encoding/decode.h"
 #include "os/read_file.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -278,4 +278,4 @@ void AddChangeCommand(CLI::App& channel, CommandContext& context) {
       "  grapevine channel change batch-timeout 1s -c mychannel --orderer localhost:7050 --orderer-tls-root tlsca.pem");
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -20,7 +20,7 @@
 #include "ledger/varint.h"
 #include "msp/block.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -318,4 +318,4 @@ Result<void> ChannelAccess::Submit(const SignedUpdate& update, const ChannelRule
   return WithAdvice(outcome.error(), advice);
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

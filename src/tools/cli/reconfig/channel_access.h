@@ -14,7 +14,7 @@
 #include "ordering/channel_rules.h"
 #include "os/worker_pool.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 struct AccessOptions {
   ClientArguments client;
@@ -78,4 +78,4 @@ class ChannelAccess {
   std::unique_ptr<ClientConnection> orderer_;  // It is null until one has answered.
 };
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -3,10 +3,10 @@
 
 #include "cli/command_context.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 void AddConfigCommand(CLI::App& channel, CommandContext& context);
 void AddChangeCommand(CLI::App& channel, CommandContext& context);
 void AddSignCommand(CLI::App& channel, CommandContext& context);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

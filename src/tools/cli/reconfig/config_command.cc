@@ -19,7 +19,7 @@
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using nlohmann::json;
 
@@ -207,4 +207,4 @@ void AddConfigCommand(CLI::App& channel, CommandContext& context) {
   context.OnRun(command, [options, &context] { return RunConfig(*options, context); });
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -5,7 +5,7 @@
 #include "cli/reconfig/signing.h"
 #include "os/read_file.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 namespace {
 
@@ -47,4 +47,4 @@ void AddSignCommand(CLI::App& channel, CommandContext& context) {
   context.OnRun(command, [options, &context] { return RunSign(*options, context); });
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -20,7 +20,7 @@
 #include "client/decoding/config_changes.h"
 #include "os/read_file.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -314,4 +314,4 @@ Result<void> SignAndSubmit(const SigningOptions& options, ChannelAccess& access,
   return Signing(options, access, std::move(proposal), context).Run();
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -6,7 +6,7 @@
 
 #include "cli/reconfig/channel_access.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 struct SigningOptions {
   AccessOptions access;
@@ -32,4 +32,4 @@ struct Proposal {
 base::Result<void> SignAndSubmit(const SigningOptions& options, ChannelAccess& access, Proposal proposal,
                                  CommandContext& context);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -4,7 +4,7 @@
 #include "client/decoding/transaction_report.h"
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 
@@ -37,7 +37,7 @@ bool HoldsDefinitions(ByteView name_space) {
   return name_space == validation::kLifecycleNamespace || name_space == validation::kLegacyNamespace;
 }
 
-BlockChanges::BlockChanges(const follower::JudgedState& blocks, SearchBounds bounds)
+BlockChanges::BlockChanges(const committer::StateView& blocks, SearchBounds bounds)
     : blocks_(blocks), remote_(dynamic_cast<const RemoteLedger*>(&blocks)), bounds_(bounds) {}
 
 base::Result<const BlockChanges::Block*> BlockChanges::Read(std::uint64_t number, std::size_t percent) {
@@ -66,4 +66,4 @@ base::Result<const BlockChanges::Block*> BlockChanges::Read(std::uint64_t number
   return &block;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 
 #include "committer/state_view.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class RemoteLedger;
 
@@ -46,13 +46,13 @@ class BlockChanges {
     std::vector<std::string> ids;                // Invalid transactions have empty ones.
   };
 
-  BlockChanges(const follower::JudgedState& blocks, SearchBounds bounds);
+  BlockChanges(const committer::StateView& blocks, SearchBounds bounds);
 
   // The result is valid as long as this object. kExhausted means that `percent` of the bounds are used up.
   base::Result<const Block*> Read(std::uint64_t number, std::size_t percent = 100);
 
  private:
-  const follower::JudgedState& blocks_;
+  const committer::StateView& blocks_;
   const RemoteLedger* const remote_;
   const SearchBounds bounds_;
   std::map<std::uint64_t, Block> by_number_;
@@ -63,4 +63,4 @@ class BlockChanges {
 // Tells whether the namespace is that of one of the two lifecycles.
 bool HoldsDefinitions(base::ByteView name_space);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

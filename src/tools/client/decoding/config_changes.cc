@@ -16,7 +16,7 @@
 #include "msp/serialized_identity.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::json;
 
@@ -267,4 +267,4 @@ std::vector<json> DescribeConfigChanges(const common::ConfigGroup& before, const
   return changes;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

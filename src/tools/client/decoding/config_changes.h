@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "common/configtx.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns an object for each setting that differs, with the printable texts "path", "removed" and "added". The last two
 // are lists. What does not decode is shown as bytes.
@@ -19,4 +19,4 @@ std::string ChannelPolicyText(const common::Policy& policy);
 // Returns the beginning of the SHA-256 hash in hexadecimal.
 std::string ShortHashOf(base::ByteView bytes);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "client/remote_ledger.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using nlohmann::json;
@@ -204,4 +204,4 @@ void ConflictExplainer::NamePrivateKey(ReadConflict& conflict) {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "client/decoding/private_sets.h"
 #include "state/read_check.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline bool IsConflict(std::uint8_t code) {
   return code == state::kMvccReadConflict || code == state::kPhantomReadConflict;
@@ -71,7 +71,7 @@ struct ConflictExplanation {
 // it.
 class ConflictExplainer {
  public:
-  explicit ConflictExplainer(const follower::JudgedState& blocks, ConflictSources sources = {},
+  explicit ConflictExplainer(const committer::StateView& blocks, ConflictSources sources = {},
                              ConflictBounds bounds = {})
       : sources_(std::move(sources)), bounds_(bounds), changes_(blocks, bounds.search) {}
 
@@ -87,4 +87,4 @@ class ConflictExplainer {
   std::map<std::tuple<std::string, std::string, state::Version>, NamedWrites> private_sets_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

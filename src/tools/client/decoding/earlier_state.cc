@@ -2,7 +2,7 @@
 
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -20,7 +20,7 @@ std::pair<ByteView, ByteView> ChaincodeAndCollection(ByteView name_space) {
 
 }  // namespace
 
-EarlierState::EarlierState(const follower::JudgedState& blocks, SearchBounds bounds)
+EarlierState::EarlierState(const committer::StateView& blocks, SearchBounds bounds)
     : frozen_(blocks.Freeze().value_or(nullptr)),
       blocks_(frozen_ == nullptr ? blocks : *frozen_),
       changes_(blocks_, bounds) {}
@@ -138,4 +138,4 @@ Result<const EarlierState::Change*> EarlierState::FindChange(const Key& key, sta
   return nullptr;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

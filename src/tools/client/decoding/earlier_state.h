@@ -14,12 +14,12 @@
 #include "committer/validated_blocks.h"
 #include "client/decoding/block_changes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Serves one job. Calls block on the disk or the network. `blocks` must outlive it.
 class EarlierState final : public state::StateReader {
  public:
-  EarlierState(const follower::JudgedState& blocks, SearchBounds bounds);
+  EarlierState(const committer::StateView& blocks, SearchBounds bounds);
 
   // Shows the state before this block from now on.
   void MoveTo(std::uint64_t block);
@@ -47,12 +47,12 @@ class EarlierState final : public state::StateReader {
   base::Result<const Change*> FindChange(const Key& key, state::Version before, std::uint64_t oldest,
                                          std::size_t percent = 100) const;
 
-  const std::shared_ptr<const follower::JudgedState> frozen_;  // It is null for a remote ledger.
-  const follower::JudgedState& blocks_;
+  const std::shared_ptr<const committer::StateView> frozen_;  // It is null for a remote ledger.
+  const committer::StateView& blocks_;
   mutable BlockChanges changes_;
   std::uint64_t block_ = 0;
   mutable bool has_guessed_ = false;
   mutable std::map<Key, std::string> found_;  // the values and metadata before `block_`
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "os/posix_files.h"
 #include "os/read_file.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -63,4 +63,4 @@ Result<void> WriteFeedPosition(const std::string& path, const std::string& chann
   return ledger::WriteFileOnce(files, file.has_parent_path() ? file.parent_path() : ".", file.filename(), content);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The next transaction that is wanted. One behind the last of its block stands for the first of the next block.
 struct FeedPosition {
@@ -29,4 +29,4 @@ base::Result<std::optional<FeedPosition>> ReadFeedPosition(const std::string& pa
 // Writes the position atomically and durably.
 base::Result<void> WriteFeedPosition(const std::string& path, const std::string& channel, const FeedPosition& position);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

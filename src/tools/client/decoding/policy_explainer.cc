@@ -16,7 +16,7 @@
 #include "ledger/transaction_codes.h"
 #include "validation/chain_validator.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -62,7 +62,7 @@ std::vector<std::size_t> WithPolicyChangers(const validation::ParsedBlock& block
 }
 
 // Returns the common.ConfigEnvelope that applies to a block. After a snapshot only the world state may have it.
-Result<std::string> ReadConfigEnvelopeFor(const follower::JudgedState& blocks, const ledger::BlockView& block) {
+Result<std::string> ReadConfigEnvelopeFor(const committer::StateView& blocks, const ledger::BlockView& block) {
   GRAPEVINE_ASSIGN(const auto& number, ledger::LastConfigNumber(block));
   const auto configuring = BrowsedBlock::ReadAt(blocks, {number, 0});
   if (configuring) return std::string(validation::ParseTransaction(configuring->view.transactions.front()).data);
@@ -168,8 +168,8 @@ Result<PolicyFailure> PolicyExplainer::FindFailure(state::Version place) {
     const ByteView codes = ledger::TransactionCodes(block.view).value_or("");
     return index < codes.size() && codes[index] == static_cast<char>(validation::Code::kDuplicateId);
   };
-  validation::ChainJudge judge(state_, state::StateDatabase::kLevelDb, has_id, {place.block, {}, config_});
-  GRAPEVINE_ASSIGN(auto&& failures, judge.FindPolicyFailures(*block_, chosen));
+  validation::ChainValidator validator(state_, state::StateDatabase::kLevelDb, has_id, {place.block, {}, config_});
+  GRAPEVINE_ASSIGN(auto&& failures, validator.FindPolicyFailures(*block_, chosen));
   if (!failures.empty() && failures.back().transaction == place.transaction) return std::move(failures.back());
   if (state_.has_guessed()) return Fail(ErrorCode::kExhausted, "a key's policy at that block was not found");
   const auto& called = block_->block.transactions[place.transaction].chaincode;
@@ -206,4 +206,4 @@ void PolicyExplainer::AddPolicy(const PolicyFailure& failure, json& explanation)
   explanation["couldEndorse"] = required.Lacking(block_->signers[failure.transaction].endorsers);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "validation/policy_failure.h"
 #include "validation/prepared_block.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline bool IsPolicyFailure(std::uint8_t code) {
   return code == static_cast<std::uint8_t>(validation::Code::kEndorsementPolicyFailure);
@@ -21,7 +21,7 @@ inline bool IsPolicyFailure(std::uint8_t code) {
 // it.
 class PolicyExplainer {
  public:
-  explicit PolicyExplainer(const follower::JudgedState& blocks, SearchBounds bounds = {})
+  explicit PolicyExplainer(const committer::StateView& blocks, SearchBounds bounds = {})
       : blocks_(blocks), state_(blocks, bounds) {}
 
   // Returns {"text": all in one sentence, "failed": the policy's name, "kind": "chaincode", "collection", "key" or
@@ -35,7 +35,7 @@ class PolicyExplainer {
   base::Result<validation::PolicyFailure> FindFailure(state::Version place);
   void AddPolicy(const validation::PolicyFailure& failure, nlohmann::json& explanation);
 
-  const follower::JudgedState& blocks_;
+  const committer::StateView& blocks_;
   EarlierState state_;
   validation::SignatureChecker checker_;
   std::string envelope_;  // the serialised common.ConfigEnvelope of `config_`
@@ -43,4 +43,4 @@ class PolicyExplainer {
   std::optional<validation::PreparedBlock> block_;  // the one that was last asked for
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

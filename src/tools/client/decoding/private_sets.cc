@@ -9,7 +9,7 @@
 #include "validation/chaincode_definitions.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 
@@ -35,14 +35,14 @@ NamedWrites ParseNamedWrites(ByteView set, const std::optional<std::string>& onl
   return writes;
 }
 
-ReadPrivateSet StoredPrivateSets(privatedata::CommittedReader reader) {
-  return [reader = std::move(reader)](const privatedata::SetPlace& place) {
+ReadPrivateSet StoredPrivateSets(privatestore::CommittedReader reader) {
+  return [reader = std::move(reader)](const privatestore::SetPlace& place) {
     return reader.Read(place).value_or(std::nullopt).value_or("");
   };
 }
 
 ReadPrivateSet DeliveredPrivateSets(PeerClient& peer, const std::string& channel) {
-  return [&peer, channel](const privatedata::SetPlace& place) -> std::string {
+  return [&peer, channel](const privatestore::SetPlace& place) -> std::string {
     // An implicit collection is for its own organisation.
     const std::string prefix(validation::kImplicitCollectionPrefix);
     if (place.collection.starts_with(prefix) && place.collection != prefix + peer.profile().msp_id) return {};
@@ -65,4 +65,4 @@ ReadPrivateSet DeliveredPrivateSets(PeerClient& peer, const std::string& channel
   };
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "client/peer_client.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct NamedWrite {
   std::string key;
@@ -21,11 +21,11 @@ using NamedWrites = std::map<std::string, NamedWrite, std::less<>>;  // by the h
 NamedWrites ParseNamedWrites(base::ByteView set, const std::optional<std::string>& only_key = std::nullopt);
 
 // Returns a serialised kvrwset.KVRWSet. It is empty if the peer lacks the set, refuses it, or fails. It blocks.
-using ReadPrivateSet = std::function<std::string(const privatedata::SetPlace& place)>;
+using ReadPrivateSet = std::function<std::string(const privatestore::SetPlace& place)>;
 
 // Reads a peer's own store, so it is only for a caller who may read that peer's files.
-ReadPrivateSet StoredPrivateSets(privatedata::CommittedReader reader);
+ReadPrivateSet StoredPrivateSets(privatestore::CommittedReader reader);
 // Asks for blocks with private data, so the peer decides which collections the user gets. `peer` must outlive it.
 ReadPrivateSet DeliveredPrivateSets(PeerClient& peer, const std::string& channel);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

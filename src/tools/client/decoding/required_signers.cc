@@ -10,7 +10,7 @@
 #include "client/decoding/transaction_decoder.h"
 #include "validation/policy_resolver.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -100,4 +100,4 @@ std::vector<std::string> RequiredSigners::Lacking(std::span<const msp::IdentityP
   return lacking.empty() ? all : lacking;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

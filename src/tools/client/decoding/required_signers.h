@@ -10,7 +10,7 @@
 #include "common/configtx.pb.h"
 #include "msp/channel_config.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The first four functions return a printable text, such as "OR('Org1MSP.peer','Org2MSP.peer')".
 class RequiredSigners {
@@ -36,4 +36,4 @@ class RequiredSigners {
   std::map<std::string, std::string> roles_;  // by name, the serialised policy that asks only for the role
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "client/decoding/transaction_decoder.h"
 #include "client/decoding/transaction_report.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -36,7 +36,7 @@ bool IsUndefined(const state::StateReader& store, const std::string& chaincode) 
   return definition && !*definition && legacy && !*legacy;
 }
 
-std::unexpected<base::Error> NoSuchChaincode(const follower::JudgedState& blocks, const std::string& channel,
+std::unexpected<base::Error> NoSuchChaincode(const committer::StateView& blocks, const std::string& channel,
                                              const std::string& chaincode) {
   return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}' (height {})", Printable(chaincode),
               channel, blocks.height());
@@ -44,7 +44,7 @@ std::unexpected<base::Error> NoSuchChaincode(const follower::JudgedState& blocks
 
 }  // namespace
 
-Result<json> DescribeKey(const follower::JudgedState& blocks, const StateQuestion& question) {
+Result<json> DescribeKey(const committer::StateView& blocks, const StateQuestion& question) {
   if (!blocks.is_open()) {
     return Fail(ErrorCode::kUnavailable, "the world state of channel '{}' cannot be read at the moment",
                 question.channel);
@@ -74,7 +74,7 @@ Result<json> DescribeKey(const follower::JudgedState& blocks, const StateQuestio
               Printable(question.key), question.channel, blocks.height());
 }
 
-Result<json> DescribeKeys(const follower::JudgedState& blocks, const KeysQuestion& question) {
+Result<json> DescribeKeys(const committer::StateView& blocks, const KeysQuestion& question) {
   json answer = {{"keys", json::array()}};
   json& keys = answer["keys"];
   std::size_t bytes = 0;
@@ -96,4 +96,4 @@ Result<json> DescribeKeys(const follower::JudgedState& blocks, const KeysQuestio
   return answer;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

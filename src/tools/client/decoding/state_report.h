@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "committer/validated_blocks.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct StateQuestion {
   std::string channel;
@@ -19,7 +19,7 @@ struct StateQuestion {
 
 // Returns the JSON that admin_protocol.h describes. kNotFound if the key does not exist, unless its history is asked
 // for and there is one. Blocks on the disk.
-base::Result<nlohmann::json> DescribeKey(const follower::JudgedState& blocks, const StateQuestion& question);
+base::Result<nlohmann::json> DescribeKey(const committer::StateView& blocks, const StateQuestion& question);
 
 struct KeysQuestion {
   std::string channel;
@@ -32,6 +32,6 @@ struct KeysQuestion {
 };
 
 // Returns the JSON of kAdminKeys. kNotFound if the chaincode is not defined. Blocks on the disk.
-base::Result<nlohmann::json> DescribeKeys(const follower::JudgedState& blocks, const KeysQuestion& question);
+base::Result<nlohmann::json> DescribeKeys(const committer::StateView& blocks, const KeysQuestion& question);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -14,7 +14,7 @@
 #include "services/nested_fields.h"
 #include "validation/policy_failure.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using nlohmann::json;
@@ -42,7 +42,7 @@ std::string DecodedPolicy(const common::ApplicationPolicy& policy) {
 }
 
 // Reads the configuration that holds after block `number`, which is that block or the one that it names.
-base::Result<common::ConfigGroup> ReadConfigAfter(const follower::JudgedState& blocks, std::uint64_t number,
+base::Result<common::ConfigGroup> ReadConfigAfter(const committer::StateView& blocks, std::uint64_t number,
                                                   bool may_refer = true) {
   const auto block = blocks.Read(number);
   const auto view = block ? ledger::ParseBlock(*block) : std::unexpected(block.error());
@@ -55,7 +55,7 @@ base::Result<common::ConfigGroup> ReadConfigAfter(const follower::JudgedState& b
   return envelope.config().channel_group();
 }
 
-json DecodeConfigUpdate(const follower::JudgedState& blocks, std::uint64_t block, ByteView data) {
+json DecodeConfigUpdate(const committer::StateView& blocks, std::uint64_t block, ByteView data) {
   json update = {{"sequence", 0}, {"signers", json::array()}, {"changes", json::array()}};
   common::ConfigEnvelope envelope;
   common::ConfigUpdateEnvelope request;
@@ -157,7 +157,7 @@ std::string DefinitionTitle(const json& definition) {
                      definition["sequence"].dump());
 }
 
-void AddDecoded(const follower::JudgedState& blocks, std::uint64_t block, const validation::Transaction& transaction,
+void AddDecoded(const committer::StateView& blocks, std::uint64_t block, const validation::Transaction& transaction,
                 json& description) {
   if (transaction.type == common::CONFIG) {
     description["update"] = DecodeConfigUpdate(blocks, block, transaction.data);
@@ -168,4 +168,4 @@ void AddDecoded(const follower::JudgedState& blocks, std::uint64_t block, const 
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,10 +8,10 @@
 #include "committer/state_view.h"
 #include "validation/transaction.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Adds "definition", "undecoded" or "update" if the transaction is of that kind. An update reads two earlier blocks.
-void AddDecoded(const follower::JudgedState& blocks, std::uint64_t block, const validation::Transaction& transaction,
+void AddDecoded(const committer::StateView& blocks, std::uint64_t block, const validation::Transaction& transaction,
                 nlohmann::json& description);
 // Returns what the transaction approves or commits, or null.
 nlohmann::json DecodeDefinition(const validation::Transaction& transaction);
@@ -24,4 +24,4 @@ void AddKeyPolicy(base::ByteView metadata, nlohmann::json& description);
 // Returns "0x0a1b". Long values are cut, and told apart by their hash.
 std::string UndecodedText(base::ByteView bytes);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

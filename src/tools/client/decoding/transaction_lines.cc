@@ -14,7 +14,7 @@
 #include "state/transaction_writes.h"
 #include "validation/transaction.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::Result;
@@ -66,7 +66,7 @@ class LinesReader {
     lines_.next = question.from;
   }
 
-  Result<FeedLines> Read(const follower::JudgedBlocks& blocks) {
+  Result<FeedLines> Read(const committer::ValidatedBlocks& blocks) {
     while (lines_.next.block < blocks.height() && !is_full()) {
       GRAPEVINE_TRY(ReadRun(blocks));
     }
@@ -81,7 +81,7 @@ class LinesReader {
  private:
   bool is_full() const { return lines_.text.size() >= bounds_.answer_bytes || read_bytes_ >= bounds_.read_bytes; }
 
-  Result<void> ReadRun(const follower::JudgedBlocks& blocks) {
+  Result<void> ReadRun(const committer::ValidatedBlocks& blocks) {
     const std::uint64_t first = lines_.next.block;
     // BrowsedBlock explains why the ledger lacks a block.
     if (first < blocks.first_block()) return std::unexpected(BrowsedBlock::Read(blocks, first).error());
@@ -147,7 +147,7 @@ class LinesReader {
 
 }  // namespace
 
-Result<FeedLines> ReadTransactionLines(const follower::JudgedBlocks& blocks, const FeedQuestion& question,
+Result<FeedLines> ReadTransactionLines(const committer::ValidatedBlocks& blocks, const FeedQuestion& question,
                                        const FeedBounds& bounds) {
   return LinesReader(question, bounds).Read(blocks);
 }
@@ -156,4 +156,4 @@ Result<FeedLines> TransactionLinesOf(const ledger::BlockView& block, const FeedQ
   return LinesReader(question, {.answer_bytes = SIZE_MAX}).Read(block);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

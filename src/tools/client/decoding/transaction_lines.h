@@ -9,7 +9,7 @@
 #include "client/decoding/feed_position.h"
 #include "ledger/block.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct FeedQuestion {
   std::string channel;
@@ -28,11 +28,11 @@ struct FeedLines {
   FeedPosition next;  // behind them
 };
 
-// What is judged, as far as the bounds allow. Nothing that others wrote can break a line, nor has it zero characters,
+// What is validated, as far as the bounds allow. Nothing that others wrote can break a line, nor has it zero characters,
 // which databases refuse. Blocks on the disk.
-base::Result<FeedLines> ReadTransactionLines(const follower::JudgedBlocks& blocks, const FeedQuestion& question,
+base::Result<FeedLines> ReadTransactionLines(const committer::ValidatedBlocks& blocks, const FeedQuestion& question,
                                              const FeedBounds& bounds = {});
 // Returns the lines of a block with validation codes, which is that of `question.from`. It does not block.
 base::Result<FeedLines> TransactionLinesOf(const ledger::BlockView& block, const FeedQuestion& question);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -21,7 +21,7 @@
 #include "services/nested_fields.h"
 #include "validation/transaction.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -84,7 +84,7 @@ void AddWholeContent(ByteView envelope, const validation::Transaction& transacti
 
 // Returns the only id that begins with the text, else the text. A development network's terminal shows eight
 // characters.
-std::string CompleteTransactionId(const follower::JudgedBlocks& blocks, const std::string& text) {
+std::string CompleteTransactionId(const committer::ValidatedBlocks& blocks, const std::string& text) {
   constexpr std::size_t kMinCharacters = 8;
   if (text.size() < kMinCharacters || blocks.FindTransaction(text)) return text;
   std::vector<std::string> ids;
@@ -97,7 +97,7 @@ std::string CompleteTransactionId(const follower::JudgedBlocks& blocks, const st
 
 }  // namespace
 
-Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedState& blocks, std::uint64_t number) {
+Result<BrowsedBlock> BrowsedBlock::Read(const committer::StateView& blocks, std::uint64_t number) {
   if (number >= blocks.height()) {
     return Fail(ErrorCode::kNotFound, "there is no block {}: the ledger's height is {}", number, blocks.height());
   }
@@ -114,7 +114,7 @@ Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedState& blocks, std
   return block;
 }
 
-Result<BrowsedBlock> BrowsedBlock::ReadAt(const follower::JudgedState& blocks, state::Version place) {
+Result<BrowsedBlock> BrowsedBlock::ReadAt(const committer::StateView& blocks, state::Version place) {
   auto block = Read(blocks, place.block);
   if (!block || place.transaction < block->codes.size()) return block;
   return Fail(ErrorCode::kNotFound, "block {} has {} transactions, which count from 0", place.block,
@@ -166,13 +166,13 @@ std::string TimeOf(const validation::Transaction& transaction) {
   return base::FormatRfc3339(header.timestamp().seconds());
 }
 
-Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std::string& channel,
+Result<json> DescribeTransaction(const committer::StateView& blocks, const std::string& channel,
                                  const std::string& typed_id, bool is_whole, const ConflictSources& sources) {
   std::string position = typed_id;
   std::ranges::replace(position, '.', ':');
   if (const auto place = ParseFeedPosition(position); place && position.contains(':'))
     return DescribeTransactionAt(blocks, channel, {place->block, place->transaction}, is_whole, sources);
-  const auto* const local = dynamic_cast<const follower::JudgedBlocks*>(&blocks);
+  const auto* const local = dynamic_cast<const committer::ValidatedBlocks*>(&blocks);
   const std::string id = local != nullptr ? CompleteTransactionId(*local, typed_id) : typed_id;
   const auto location = id.empty() ? Fail(ErrorCode::kNotFound, "no id") : blocks.FindTransaction(id);
   if (!location && location.error().code == ErrorCode::kNotFound) {
@@ -183,7 +183,7 @@ Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std:
   return DescribeTransactionAt(blocks, channel, {location->block, location->index}, is_whole, sources);
 }
 
-Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
+Result<json> DescribeTransactionAt(const committer::StateView& blocks, const std::string& channel,
                                    state::Version place, bool is_whole, const ConflictSources& sources) {
   GRAPEVINE_ASSIGN(const auto& block, BrowsedBlock::ReadAt(blocks, place));
   const ByteView envelope = block.view.transactions[place.transaction];
@@ -209,4 +209,4 @@ Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const st
   return description;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -1,4 +1,4 @@
-// What became of a transaction, as a running node's follower or a remote ledger knows it.
+// What became of a transaction, as a running node's committer or a remote ledger knows it.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -11,7 +11,7 @@
 #include "ledger/block.h"
 #include "validation/transaction.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct ConflictSources;
 
@@ -22,18 +22,18 @@ struct BrowsedBlock {
   base::ByteView codes;  // one for each transaction
 
   // Blocks on the disk. kNotFound says which blocks the ledger has.
-  static base::Result<BrowsedBlock> Read(const follower::JudgedState& blocks, std::uint64_t number);
+  static base::Result<BrowsedBlock> Read(const committer::StateView& blocks, std::uint64_t number);
   // Also fails with kNotFound if the block has no transaction at `place`.
-  static base::Result<BrowsedBlock> ReadAt(const follower::JudgedState& blocks, state::Version place);
+  static base::Result<BrowsedBlock> ReadAt(const committer::StateView& blocks, state::Version place);
   std::uint8_t code(std::size_t index) const { return static_cast<std::uint8_t>(codes[index]); }
 };
 
 // Returns the JSON that admin_protocol.h describes, for the first transaction with this id, or with the only id
 // that begins so, or at "BLOCK.TRANSACTION". kNotFound says up to which height it was looked for. Blocks on the disk.
-base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedState& blocks, const std::string& channel,
+base::Result<nlohmann::json> DescribeTransaction(const committer::StateView& blocks, const std::string& channel,
                                                  const std::string& typed_id, bool is_whole,
                                                  const ConflictSources& sources);
-base::Result<nlohmann::json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
+base::Result<nlohmann::json> DescribeTransactionAt(const committer::StateView& blocks, const std::string& channel,
                                                    state::Version place, bool is_whole, const ConflictSources& sources);
 // {"mspId", "subject"} of a serialised identity; both empty if it is none. An anonymous one also has the "unit" and
 // "role" that it claims.
@@ -48,4 +48,4 @@ std::string FunctionOf(const validation::Transaction& transaction);
 // Returns what the chaincode has answered.
 std::string ResponseOf(const validation::Transaction& transaction);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

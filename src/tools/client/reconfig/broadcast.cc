@@ -5,7 +5,7 @@
 #include "base/grpc_methods.h"
 #include "orderer/ab.pb.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 base::Result<void> Broadcast(ClientConnection& orderer, const std::string& envelope) {
   using base::ErrorCode;
@@ -23,4 +23,4 @@ base::Result<void> Broadcast(ClientConnection& orderer, const std::string& envel
                     "the orderer at {} refuses the update: {}", orderer.address(), response.info());
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -5,10 +5,10 @@
 
 #include "client/client_connection.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 // `envelope` is a serialised common.Envelope. The call blocks while it runs the waiter's loop. Only kInvalid proves
 // that the orderer has dropped the update.
 base::Result<void> Broadcast(ClientConnection& orderer, const std::string& envelope);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -14,7 +14,7 @@
 #include "rpc/socket.h"
 #include "runtime/server_certificate.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -176,4 +176,4 @@ std::string JoinAddress(const std::string& host, std::int64_t port) {
                                                       : fmt::format("{}:{}", host, port);
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -18,7 +18,7 @@
 #include "ordering/config_tree.h"
 #include "testnet/encoding.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using ::common::ConfigGroup;
 using ordering::ChildOf;
@@ -87,4 +87,4 @@ struct HostAndPort {
 base::Result<HostAndPort> ParseAddress(const std::string& address);
 std::string JoinAddress(const std::string& host, std::int64_t port);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

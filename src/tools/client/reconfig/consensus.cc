@@ -10,7 +10,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 namespace {
 
@@ -126,4 +126,4 @@ void PutBftOption(ConfigGroup& channel, BftOption option, const std::string& tex
   ReplaceBftField(channel, option, wire::FieldWriter().Bytes(std::to_underlying(option), text).Take());
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

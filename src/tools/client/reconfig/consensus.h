@@ -9,7 +9,7 @@
 
 #include "client/reconfig/config_parts.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using ::common::Consenter;
 
@@ -40,4 +40,4 @@ std::string BftText(const ConfigGroup& channel, BftOption option);
 void PutBftOption(ConfigGroup& channel, BftOption option, std::uint64_t number);
 void PutBftOption(ConfigGroup& channel, BftOption option, const std::string& text);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

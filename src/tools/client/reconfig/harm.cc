@@ -19,7 +19,7 @@
 #include "peer/collection.pb.h"
 #include "peer/configuration.pb.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using ::common::MSPPrincipal;
 using ::common::MSPRole;
@@ -440,4 +440,4 @@ Harm FindHarm(const ChannelRules& current, const ChannelRules& next, const Surro
   return harm;
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -10,7 +10,7 @@
 #include "client/lifecycle_client.h"
 #include "ordering/channel_rules.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 // What the configuration does not tell.
 struct Surroundings {
@@ -30,4 +30,4 @@ Harm FindHarm(const ordering::ChannelRules& current, const ordering::ChannelRule
 // Tells whether an application organisation leaves.
 bool LosesOrganization(const ordering::ChannelRules& current, const ordering::ChannelRules& next);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

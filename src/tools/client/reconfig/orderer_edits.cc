@@ -11,7 +11,7 @@
 #include "msp/msp.h"
 #include "runtime/server_certificate.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -278,4 +278,4 @@ Result<void> MoveGlobalAddresses(Draft& draft) {
   return {};
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -6,7 +6,7 @@
 
 #include "client/reconfig/config_parts.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 // What is empty stays as it is, or has the default that its comment names.
 struct OrdererEdit {
@@ -29,4 +29,4 @@ base::Result<void> AlterOrderer(Draft& draft, const OrdererEdit& edit);
 // Removes /Channel/OrdererAddresses, and gives each orderer organisation that has no endpoints its addresses.
 base::Result<void> MoveGlobalAddresses(Draft& draft);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

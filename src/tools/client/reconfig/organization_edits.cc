@@ -15,7 +15,7 @@
 #include "msp/pem.h"
 #include "msp/revocation_list.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -347,4 +347,4 @@ Result<void> ReplaceMsp(Draft& draft, FabricMSPConfig definition) {
   });
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

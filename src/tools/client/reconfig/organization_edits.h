@@ -11,7 +11,7 @@
 #include "client/reconfig/config_parts.h"
 #include "msp/msp_folder.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 // Returns the definition of the folder's MSP. The files that it skips become notes of the draft.
 base::Result<::msp::FabricMSPConfig> ReadPublicMsp(Draft& draft, const msp::MspFolder& folder,
@@ -35,4 +35,4 @@ base::Result<void> RemoveAuthorities(Draft& draft, const std::string& msp_id, co
 // Keeps the revocation lists and the hash functions of the present definition.
 base::Result<void> ReplaceMsp(Draft& draft, ::msp::FabricMSPConfig definition);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -10,7 +10,7 @@
 #include "msp/identities.pb.h"
 #include "peer/configuration.pb.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using nlohmann::json;
 
@@ -75,4 +75,4 @@ base::Result<ConfigGroup> ParseOrganizationJson(const std::string& text) {
   }
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

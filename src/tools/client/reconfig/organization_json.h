@@ -5,9 +5,9 @@
 
 #include "client/reconfig/config_parts.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 // Returns the organisation's group, with only the public parts of its MSP. Fails with kInvalid, also for Idemix.
 base::Result<ConfigGroup> ParseOrganizationJson(const std::string& text);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

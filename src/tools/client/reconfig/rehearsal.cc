@@ -8,7 +8,7 @@
 #include "client/reconfig/consensus.h"
 #include "ordering/raft_metadata.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -96,4 +96,4 @@ Result<Rehearsal> Rehearse(const ChannelRules& current, const SignedUpdate& upda
   return Rehearsal{.next = std::move(*next), .missing = std::move(*missing)};
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -8,7 +8,7 @@
 #include "msp/config_update.h"
 #include "ordering/channel_rules.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 struct Rehearsal {
   ordering::ChannelRulesPtr next;
@@ -19,4 +19,4 @@ struct Rehearsal {
 // it puts a renewed CA beside the old one.
 base::Result<Rehearsal> Rehearse(const ordering::ChannelRules& current, const SignedUpdate& update, base::WallTime now);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -13,7 +13,7 @@
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -132,4 +132,4 @@ Result<void> AddCapability(Draft& draft, const std::string& section, const std::
   return lower == "channel" && name == "V3_0" ? MoveGlobalAddresses(draft) : Result<void>();
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

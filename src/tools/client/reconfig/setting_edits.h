@@ -8,7 +8,7 @@
 
 #include "client/reconfig/config_parts.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 base::Result<void> SetAnchorPeers(Draft& draft, const std::string& msp_id, const std::vector<std::string>& addresses);
 
@@ -28,4 +28,4 @@ base::Result<void> SetPolicy(Draft& draft, const std::string& path, const std::s
 // `section` is channel, orderer or application, in any case.
 base::Result<void> AddCapability(Draft& draft, const std::string& section, const std::string& name);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

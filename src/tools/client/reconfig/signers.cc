@@ -8,7 +8,7 @@
 #include "msp/config_values.h"
 #include "msp/serialized_identity.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using ::common::MSPPrincipal;
 using ::common::MSPRole;
@@ -189,4 +189,4 @@ std::map<std::string, std::set<std::string>> PossibleSigners::ListEntitled(const
   return entitled;
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

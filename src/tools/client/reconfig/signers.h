@@ -12,7 +12,7 @@
 #include "msp/msp_config.pb.h"
 #include "ordering/channel_rules.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 // Returns the members whose signatures are right, each once.
 std::vector<msp::IdentityPtr> ListSigners(const msp::ChannelConfig& config,
@@ -59,4 +59,4 @@ inline constexpr char kOrderers[] = "orderers";
 inline constexpr char kReadersPath[] = "/Channel/Readers";
 inline constexpr char kWritersPath[] = "/Channel/Writers";
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

@@ -7,7 +7,7 @@
 #include "msp/config_message.h"
 #include "testnet/encoding.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 using base::ErrorCode;
 using base::Fail;
@@ -151,4 +151,4 @@ Result<void> AddSignature(::common::ConfigUpdateEnvelope& envelope, const Client
   return {};
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

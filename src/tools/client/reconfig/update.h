@@ -9,7 +9,7 @@
 #include "client/client_user.h"
 #include "common/configtx.pb.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::tools::reconfig {
 
 struct SignedUpdate {
   ::common::ConfigUpdateEnvelope envelope;
@@ -31,4 +31,4 @@ base::Result<std::string> WrapUpdate(const SignedUpdate& update, const ClientUse
 // Adds the user's signature. Errors are those of the key.
 base::Result<void> AddSignature(::common::ConfigUpdateEnvelope& envelope, const ClientUser& user);
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::tools::reconfig

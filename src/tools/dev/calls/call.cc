@@ -14,7 +14,7 @@
 #include "dev/calls/shown_text.h"
 #include "services/nested_fields.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using nlohmann::json;
 
@@ -224,4 +224,4 @@ json CallDetails(const LoggedCall& call) {
   return details;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -15,7 +15,7 @@
 #include "endorsement/execution.h"
 #include "endorsement/proposal.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A client that sends its proposal straight to the peers does not say whether it will submit the result.
 enum class CallKind : std::uint8_t { kQuery, kSubmit, kProposal };
@@ -113,4 +113,4 @@ nlohmann::json CallSummary(const LoggedCall& call);
 // "detailsDropped" or "purged" if they apply.
 nlohmann::json CallDetails(const LoggedCall& call);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "msp/serialized_identity.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using endorsement::Execution;
 
@@ -476,4 +476,4 @@ std::string CallLog::Describe(std::uint64_t number) const {
   return number < first || number >= next_number_ ? "null" : CompactJson(CallDetails(*calls_[number - first]));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

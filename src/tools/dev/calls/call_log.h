@@ -22,7 +22,7 @@
 #include "dev/calls/call.h"
 #include "dev/check/findings.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct CallLogOptions {
   bool shows_successes = true;
@@ -144,4 +144,4 @@ class CallLog {
   std::vector<std::string> refusals_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

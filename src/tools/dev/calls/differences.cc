@@ -13,7 +13,7 @@
 #include "dev/calls/shown_text.h"
 #include "services/gateway/payload_difference.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using endorsement::Execution;
@@ -197,4 +197,4 @@ std::string DifferenceLines(const Differences& differences, const std::string& f
   return differences.cause.empty() ? lines : lines + fmt::format("    likely cause: {}\n", differences.cause);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 #include "dev/calls/likely_cause.h"
 #include "endorsement/execution.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // All texts are printable, and their length is bounded.
 struct Difference {
@@ -32,4 +32,4 @@ Differences Compare(const endorsement::Execution& first, const endorsement::Exec
 std::string DifferenceLines(const Differences& differences, const std::string& first_name,
                             const std::string& second_name);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "client/decoding/transaction_decoder.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using chaincode::Message;
@@ -241,4 +241,4 @@ std::string DescribeRequest(const Message& request) {
   return described;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

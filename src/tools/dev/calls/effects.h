@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "endorsement/execution.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The views borrow from the execution.
 struct LedgerAccess {
@@ -51,4 +51,4 @@ std::string DescribeResult(const LedgerAccess& access, bool is_write, std::size_
 // Names a request as chaincode libraries do, with its key: "PUT_STATE 'asset7'".
 std::string DescribeRequest(const chaincode::Message& request);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 #include <climits>
 #include <cmath>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 
@@ -108,4 +108,4 @@ std::string_view DescribeCause(Cause cause) {
   return "time, random numbers or a global variable";
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

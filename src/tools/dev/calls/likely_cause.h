@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/executor.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 enum class Cause : std::uint8_t { kUnknown, kClock, kRandom, kOrder, kCounter, kPeer };
 
@@ -16,4 +16,4 @@ Cause GuessCause(base::ByteView first, base::ByteView second, base::WallTime now
 // Names the cause and its remedy, for the chaincode's developer.
 std::string_view DescribeCause(Cause cause);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

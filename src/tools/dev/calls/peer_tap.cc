@@ -10,7 +10,7 @@
 #include "services/gateway/relayed_call.h"
 #include "services/nested_fields.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 void PeerTap::Attach(runtime::RealPeerHooks& hooks) {
   hooks.chaincode_config = [this](chaincode::ChaincodeSettings& config) { config.stream.monitor = this; };
@@ -51,4 +51,4 @@ services::GatewayObserver::Ended PeerTap::Begin(std::string_view method, const b
   return calls_.BeginAtGateway(is_query ? CallKind::kQuery : CallKind::kSubmit, read->signed_proposal);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

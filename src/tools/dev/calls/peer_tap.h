@@ -14,7 +14,7 @@ namespace grapevine::runtime {
 struct RealPeerHooks;
 }
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // One executor, the peer's.
 class PeerTap final : private chaincode::ChaincodeMonitor,
@@ -46,4 +46,4 @@ class PeerTap final : private chaincode::ChaincodeMonitor,
   const bool lacks_private_values_;  // The network is a fork without --private.
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

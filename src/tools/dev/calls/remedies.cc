@@ -8,7 +8,7 @@
 #include "dev/calls/shown_text.h"
 #include "dev/dev_keys.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -118,4 +118,4 @@ std::string ShownError(std::string_view error, std::string_view transaction_id) 
   return shown;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns the option or command of `grapevine dev` that cures an error, in a sentence; empty if none is known.
 std::string_view FindRemedy(std::string_view error);
@@ -16,4 +16,4 @@ bool IsAboutMissingValue(std::string_view error);
 // and its length is bounded.
 std::string ShownError(std::string_view error, std::string_view transaction_id);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

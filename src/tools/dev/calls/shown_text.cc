@@ -7,7 +7,7 @@
 #include "client/printable.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 
@@ -62,4 +62,4 @@ std::pair<std::string, std::string> ShownDifference(ByteView first, ByteView sec
   return {show(first), show(second)};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Shows UTF-8 as text, with \0, \n or \u001b for control characters, and other bytes as 0x0a1b. A value of more than
 // `max_bytes` is cut, and ends with its size.
@@ -17,4 +17,4 @@ std::string ShownKey(base::ByteView key, std::size_t max_bytes);
 // Shows two values in quotes. Long values are cut to the part where they begin to differ.
 std::pair<std::string, std::string> ShownDifference(base::ByteView first, base::ByteView second);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

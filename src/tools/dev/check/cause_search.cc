@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 namespace {
 
@@ -105,4 +105,4 @@ std::variant<std::string, Trial> SearchCause(const std::vector<TrialResult>& res
   return std::string(kUnconfirmedCause);
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -12,7 +12,7 @@
 
 #include "dev/check/trial.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 inline constexpr std::string_view kMemoryCause =
     "a global variable, or a field of the contract: earlier calls in the same process change the result. Keep the "
@@ -32,4 +32,4 @@ struct TrialEffort {
 std::variant<std::string, Trial> SearchCause(const std::vector<TrialResult>& results,
                                              const std::vector<const Part*>& earlier, TrialEffort effort);
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -10,7 +10,7 @@
 #include "os/processors.h"
 #include "os/remove_folder.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 using base::ErrorCode;
 using base::Fail;
@@ -37,11 +37,11 @@ std::string FindPackageId(runtime::RealPeer& peer, const LoggedCall& call) {
 }
 
 // A key counts as existing if the state cannot be read, so that there is no false warning.
-bool HasCommittedKey(const follower::Follower* follower, const LedgerAccess& access) {
-  if (follower == nullptr) return true;
+bool HasCommittedKey(const committer::Committer* committer, const LedgerAccess& access) {
+  if (committer == nullptr) return true;
   const auto stored = access.collection.empty()
-                          ? follower->blocks().Get(access.chaincode, access.key)
-                          : follower->blocks().Get(state::HashedNamespace(access.chaincode, access.collection),
+                          ? committer->blocks().Get(access.chaincode, access.key)
+                          : committer->blocks().Get(state::HashedNamespace(access.chaincode, access.collection),
                                                    crypto::Sha256(access.key).view());
   return !stored || stored->has_value();
 }
@@ -179,7 +179,7 @@ void Checker::Submit(const std::shared_ptr<Transaction>& transaction) {
   const ExecutionPtr own = InChannel(channel, recording.execution);
   const Effects effects = EffectsOf(*own);
   transaction->writes = !effects.writes.empty();
-  const auto exists = std::bind_front(HasCommittedKey, nodes_.FindFollower(recording.peer, channel));
+  const auto exists = std::bind_front(HasCommittedKey, nodes_.FindCommitter(recording.peer, channel));
   for (const auto& finding : {FindReadAfterWrite(effects), FindWriteInOtherChannel(channel, *recording.execution),
                               FindEventOfCalledChaincode(*recording.execution), FindDroppedPolicy(effects, exists)}) {
     reporter_.Report(transaction->call, finding);
@@ -388,4 +388,4 @@ int Checker::Summarize(bool is_strict, const std::vector<std::string>& failing_k
   return status;
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

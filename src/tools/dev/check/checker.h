@@ -19,7 +19,7 @@
 #include "dev/check/transaction_check.h"
 #include "dev/dev_nodes.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 // The newest transactions are kept, for their commit and for the executions of further peers.
 inline constexpr std::size_t kMaxRecentTransactions = 100'000;
@@ -135,4 +135,4 @@ class Checker {
   base::Handle observing_;
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -9,7 +9,7 @@
 #include "dev/dev_files.h"
 #include "runtime/configuration_file.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 namespace {
 
@@ -77,4 +77,4 @@ base::Result<void> WriteClockScript(const DevLayout& layout) {
   return PutFile(layout.builder() + "/conditions.cjs", kConditionsScript);
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -10,7 +10,7 @@
 #include "base/executor.h"
 #include "dev/dev_layout.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 // After this time the year, the month, the day, the weekday and the time of day are other ones, in every time zone.
 inline constexpr std::chrono::seconds kDateShift = std::chrono::days(403) + std::chrono::seconds(19'397);
@@ -52,4 +52,4 @@ bool IsKeptVariable(std::string_view name);
 // Adds the scripts to the builder that WriteNodeFiles has written. It blocks on the disk; kIo names the file.
 base::Result<void> WriteClockScript(const DevLayout& layout);
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

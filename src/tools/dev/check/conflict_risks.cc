@@ -8,7 +8,7 @@
 
 #include "dev/calls/shown_text.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 namespace {
 
@@ -108,4 +108,4 @@ void ConflictRisks::Restart() {
   ranges_.clear();
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

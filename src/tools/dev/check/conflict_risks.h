@@ -13,7 +13,7 @@
 #include "dev/calls/effects.h"
 #include "dev/check/findings.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 inline constexpr std::size_t kHotKeyTransactions = 5;
 // Beyond this number, ranges and the keys that only one transaction has used are forgotten.
@@ -41,4 +41,4 @@ class ConflictRisks {
   std::map<Key, SeenRange> ranges_;  // as the last transaction that writes has read them
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -8,7 +8,7 @@
 
 #include "client/printable.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 namespace {
 
@@ -125,4 +125,4 @@ std::string Findings::Lines() const {
          (accepted == 0 ? "" : fmt::format("Accepted findings: {}\n", accepted));
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

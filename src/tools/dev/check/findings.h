@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "dev/dev_plan.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 // Beyond this number, the findings of further functions are counted together.
 inline constexpr std::size_t kMaxFindings = 1000;
@@ -107,4 +107,4 @@ class Findings {
   std::map<std::pair<std::string, FindingKind>, std::vector<std::string>> package_problems_;  // by chaincode and kind
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

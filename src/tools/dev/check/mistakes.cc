@@ -10,7 +10,7 @@
 #include "dev/calls/shown_text.h"
 #include "wire/decode.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 using base::ByteView;
 using chaincode::Message;
@@ -189,4 +189,4 @@ std::optional<Finding> FindCutQuery(const Execution& execution) {
                      "(ledger.state.totalQueryLimit). Read in pages"};
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -9,7 +9,7 @@
 #include "dev/calls/effects.h"
 #include "dev/check/findings.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 // `effects` are those in one channel.
 std::optional<Finding> FindReadAfterWrite(const Effects& effects);
@@ -28,4 +28,4 @@ std::optional<Finding> FindCutQuery(const endorsement::Execution& execution);
 
 Finding DescribeReplacedEvent(const std::string& name);
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -15,7 +15,7 @@
 #include "project/project_files.h"
 #include "query/index.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 namespace {
 
@@ -259,4 +259,4 @@ std::vector<std::string> ReadBuildProblems(const BuiltChaincode& chaincode, cons
   return problems;
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 inline constexpr std::size_t kMaxPackageProblems = 20;
 // This file of the output folder has a line "file PATH" for each packed file and "needs PATH" for each that the code is
@@ -42,4 +42,4 @@ bool IsLeftOutOfPackage(const BuiltChaincode& chaincode, const std::string& file
 // Returns the printable texts of the builder's findings of one kind.
 std::vector<std::string> ReadBuildProblems(const BuiltChaincode& chaincode, const std::string& kind);
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -20,7 +20,7 @@
 #include "project/names.h"
 #include "project/texts.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 using base::ByteView;
 
@@ -243,4 +243,4 @@ std::optional<Finding> FindPrivateLeak(const endorsement::Proposal& proposal, co
   return {};
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

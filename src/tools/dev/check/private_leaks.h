@@ -9,7 +9,7 @@
 #include "dev/check/findings.h"
 #include "endorsement/proposal.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 // The search in one transaction ends when it has gone through so many bytes.
 inline constexpr std::size_t kMaxLeakSearchBytes = std::size_t{1} << 30;
@@ -20,4 +20,4 @@ inline constexpr std::size_t kMaxLeakSearchBytes = std::size_t{1} << 30;
 std::optional<Finding> FindPrivateLeak(const endorsement::Proposal& proposal, const endorsement::Outcome& outcome,
                                        const Effects& effects);
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -10,7 +10,7 @@
 #include "peer/proposal.pb.h"
 #include "wire/decode.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 using base::ErrorCode;
 using base::Fail;
@@ -172,7 +172,7 @@ std::optional<Result<std::string>> Replay::Answer(const Message& request) {
 void Replay::End(const Message& message) { SetOutcome(message, part_, second_); }
 
 Differences Replay::Compare(base::WallTime time) const {
-  return has_diverged_ ? DescribeDivergence(time) : app::Compare(part_.execution, second_, time);
+  return has_diverged_ ? DescribeDivergence(time) : tools::Compare(part_.execution, second_, time);
 }
 
 // Sets the new request against the next one of the first execution, since nothing is known of what would follow.
@@ -187,7 +187,7 @@ Differences Replay::DescribeDivergence(base::WallTime time) const {
   };
   const Message first = next == part_.execution.exchanges.end() ? Message() : next->request;
   const Message& second = second_.exchanges.back().request;
-  Differences differences = app::Compare(alone(first), alone(second), time);
+  Differences differences = tools::Compare(alone(first), alone(second), time);
   if (differences.list.empty()) {
     auto [one, other] = ShownDifference(first.payload(), second.payload());
     differences.list.push_back(
@@ -209,17 +209,17 @@ bool Replay::DiffersInPublic() const {
   };
   const Execution second = without_private(second_);
   if (has_diverged_) return !second.exchanges.back().request.payload().empty();
-  return second.error.empty() && !app::Compare(without_private(part_.execution), second, {}).list.empty();
+  return second.error.empty() && !tools::Compare(without_private(part_.execution), second, {}).list.empty();
 }
 
 bool Replay::IsReorderingOf(const Replay& other) const {
-  return !has_diverged_ && !other.has_diverged_ && app::Compare(second_, other.second_, {}).guess == Cause::kOrder;
+  return !has_diverged_ && !other.has_diverged_ && tools::Compare(second_, other.second_, {}).guess == Cause::kOrder;
 }
 
 bool Replay::Equals(const Replay& other) const {
-  if (!has_diverged_ && !other.has_diverged_) return app::Compare(second_, other.second_, {}).list.empty();
+  if (!has_diverged_ && !other.has_diverged_) return tools::Compare(second_, other.second_, {}).list.empty();
   return has_diverged_ && other.has_diverged_ &&
          KeyOf(second_.exchanges.back().request) == KeyOf(other.second_.exchanges.back().request);
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

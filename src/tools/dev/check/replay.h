@@ -17,7 +17,7 @@
 #include "endorsement/execution.h"
 #include "endorsement/proposal.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 // What one chaincode did in a transaction, without what the chaincodes that it called did.
 struct Part {
@@ -70,4 +70,4 @@ class Replay {
   bool has_diverged_ = false;
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -2,7 +2,7 @@
 
 #include "dev/check/mistakes.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 Reporter::Reporter(const DevWorld& world, CallLog& calls)
     : world_(world), calls_(calls), findings_(world.plan.chaincodes) {
@@ -45,4 +45,4 @@ void Reporter::CheckPackage(const std::string& name, const BuiltChaincode& chain
   calls_.SetRefusals(findings_.PackageLines());
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -10,7 +10,7 @@
 #include "dev/check/package_check.h"
 #include "dev/dev_world.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 // The texts are printable.
 struct CallName {
@@ -42,4 +42,4 @@ class Reporter {
   base::Handle observing_;
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

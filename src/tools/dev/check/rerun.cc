@@ -9,7 +9,7 @@
 #include "dev/dev_nodes.h"
 #include "os/remove_folder.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 using base::ErrorCode;
 using base::Fail;
@@ -168,4 +168,4 @@ void Rerun::Finish(Result<void> outcome) {
   });
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -13,7 +13,7 @@
 #include "dev/dev_world.h"
 #include "rpc/server.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 inline constexpr base::Duration kRerunStartTimeout = std::chrono::minutes(5);
 inline constexpr base::Duration kRerunTimeout = std::chrono::minutes(2);
@@ -75,4 +75,4 @@ class Rerun {
   base::Handle timer_;
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 void Summary::Settle(std::optional<Verdict>& current, Verdict verdict) {
   if (current && current->kind >= verdict.kind) return;
@@ -50,4 +50,4 @@ int Summary::Status(const Findings& findings, bool is_strict, const std::vector<
   return (is_strict && counts_.empty()) || findings.HasAnyOf(failing_kinds) ? kStrictStatus : 0;
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -11,7 +11,7 @@
 
 #include "dev/check/findings.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 inline constexpr int kNotDeterministicStatus = 3;
 inline constexpr int kNotCheckedStatus = 4;
@@ -48,4 +48,4 @@ class Summary {
   std::map<std::string, std::string> causes_;
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

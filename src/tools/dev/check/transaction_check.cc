@@ -5,7 +5,7 @@
 
 #include "wire/decode.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 using base::Result;
 
@@ -150,4 +150,4 @@ void TransactionCheck::Finish(Result<CheckResult> result) {
   done(std::move(result));
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

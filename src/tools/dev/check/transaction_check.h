@@ -11,7 +11,7 @@
 #include "dev/check/cause_search.h"
 #include "dev/check/rerun.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 struct CheckResult {
   std::string chaincode;         // the one that differs
@@ -68,4 +68,4 @@ class TransactionCheck {
   std::optional<Rerun> rerun_;
 };
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

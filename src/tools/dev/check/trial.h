@@ -9,7 +9,7 @@
 #include "dev/check/replay.h"
 #include "dev/check/uses.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 struct TrialStep {
   bool executes_part = true;    // the one that is checked
@@ -34,4 +34,4 @@ struct TrialResult {
 // An error means that nothing is known about the chaincode, and says why.
 using TrialDone = std::move_only_function<void(base::Result<TrialResult>)>;
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -12,7 +12,7 @@
 #include "project/names.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 namespace {
 
@@ -218,4 +218,4 @@ std::string DescribeHints(const Hints& hints, std::initializer_list<const char*>
   return places.empty() ? "" : fmt::format(". Lines to check: {}{}", fmt::join(places, ", "), more);
 }
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

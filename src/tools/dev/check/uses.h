@@ -15,7 +15,7 @@
 #include "dev/check/findings.h"
 #include "dev/check/package_check.h"
 
-namespace grapevine::app::check {
+namespace grapevine::tools::check {
 
 struct Use {
   Finding finding;
@@ -37,4 +37,4 @@ Hints FindHints(std::string_view list, const BuiltChaincode& chaincode);
 // Returns a sentence to append to a finding's text, or nothing if these topics have no place.
 std::string DescribeHints(const Hints& hints, std::initializer_list<const char*> topics);
 
-}  // namespace grapevine::app::check
+}  // namespace grapevine::tools::check

@@ -11,7 +11,7 @@
 #include "endorsement/proposal.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -98,4 +98,4 @@ void BuildGate::Publish() {
   if (text != published_ && PutFile(world_.layout.builds(), text)) published_ = std::move(text);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -6,7 +6,7 @@
 
 #include "dev/dev_chaincode.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A chaincode can call any other, so a call waits for all of them. The network builds in rounds; a call waits for at
 // most the running round and the next, however often files change. One executor. Handles must not outlive the gate.
@@ -54,4 +54,4 @@ class BuildGate {
   std::string published_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

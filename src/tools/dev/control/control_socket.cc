@@ -12,7 +12,7 @@
 #include "dev/control/direct_state.h"
 #include "dev/dev_protocol.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -177,4 +177,4 @@ std::string ControlSocket::Tell(const std::string& line) const {
   return line + "\n";
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "dev/dev_network.h"
 #include "rpc/server.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // One executor, the loop of the network, which must outlive it. Calls that have to run the loop wait for ServeNext.
 class ControlSocket {
@@ -59,4 +59,4 @@ class ControlSocket {
 // Adds the remedy to an error that a full disk has caused.
 base::Error WithDiskRemedy(base::Error error);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 
 #include "committer/committer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 
@@ -14,8 +14,8 @@ namespace {
 bool IsPeerBehind(const DevWorld& world, const DevNodes& nodes, std::size_t index, const std::string& channel,
                   std::uint64_t height) {
   if (nodes.IsInMaintenance(channel)) return false;
-  const follower::Follower* const follower = nodes.FindFollower(index, channel);
-  if (follower == nullptr || follower->shown().height >= height || follower->status().is_trouble()) return false;
+  const committer::Committer* const committer = nodes.FindCommitter(index, channel);
+  if (committer == nullptr || committer->shown().height >= height || committer->status().is_trouble()) return false;
   return std::ranges::count(world.plan.channels, channel, &DevChannel::name) == 0 ||
          std::ranges::count(nodes.PeersIn(channel), index) > 0;
 }
@@ -58,4 +58,4 @@ Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes, base::Du
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -9,7 +9,7 @@
 
 #include "dev/dev_nodes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr base::Duration kDevCommitTimeout = std::chrono::seconds(60);
 
@@ -28,4 +28,4 @@ base::Result<std::vector<CutBlock>> CutBlocks(const DevWorld& world, const DevNo
 // Waits until the peers have committed all blocks that are cut now. A peer that cannot go on is not waited for.
 base::Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes, base::Duration limit = kDevCommitTimeout);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -24,7 +24,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/validation_code.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -62,9 +62,9 @@ Result<StateOwner> FindStateOwner(const DevWorld& world, const DevNodes& nodes, 
   } else {
     for (std::size_t i = 0; i < world.plan.peers.size(); ++i) owner.peers.push_back(i);
   }
-  std::erase_if(owner.peers, [&](std::size_t i) { return nodes.FindFollower(i, channel) == nullptr; });
+  std::erase_if(owner.peers, [&](std::size_t i) { return nodes.FindCommitter(i, channel) == nullptr; });
   if (owner.peers.empty()) return Fail(ErrorCode::kNotFound, "no peer is in channel '{}'", Printable(channel));
-  const follower::JudgedBlocks blocks = nodes.FindFollower(owner.peers.front(), channel)->blocks();
+  const committer::ValidatedBlocks blocks = nodes.FindCommitter(owner.peers.front(), channel)->blocks();
   const auto read = [&](const std::string& key) {
     return endorsement::ValueOf(blocks.Get(validation::kLifecycleNamespace, key));
   };
@@ -87,7 +87,7 @@ Result<CollectionHolders> FindCollectionHolders(const DevWorld& world, const Sta
   config.set_required_peer_count(0);
   config.set_maximum_peer_count(0);
   CollectionHolders holders{package.SerializeAsString(), owner.peers};
-  const auto terms = privatedata::ReadCollection(holders.config, name);
+  const auto terms = privatestore::ReadCollection(holders.config, name);
   if (!terms) {
     return Fail(ErrorCode::kNotFound, "chaincode {} has no collection '{}': `grapevine chaincode status` lists them",
                 owner.chaincode, Printable(name));
@@ -99,7 +99,7 @@ Result<CollectionHolders> FindCollectionHolders(const DevWorld& world, const Sta
 
 // A peer can leave the channel whenever the loop runs, so the result must not be kept.
 Result<node::Channel*> FindServingChannel(const DevNodes& nodes, std::size_t peer, const std::string& channel) {
-  if (nodes.FindFollower(peer, channel) != nullptr) {
+  if (nodes.FindCommitter(peer, channel) != nullptr) {
     node::Channel* const joined = nodes.peer(peer).FindChannel(channel);
     if (joined->private_data() != nullptr) return joined;
   }
@@ -173,7 +173,7 @@ class StateLoad {
     if (auto committed = AwaitCommits(world_, nodes_, kLoadStepTimeout); !committed)
       return base::Wrap(committed.error(), "transaction {} is ordered", id);
     GRAPEVINE_ASSIGN(const auto& joined, FindServingChannel(nodes_, owner_.peers.front(), owner_.channel));
-    const auto place = joined->follower()->blocks().FindValidated(id);
+    const auto place = joined->committer()->blocks().FindValidated(id);
     if (!place) return base::Wrap(place.error(), "transaction {} is ordered", id);
     const auto code = static_cast<std::uint8_t>(place->validation_code);
     if (code == 0) return place->block;
@@ -222,7 +222,7 @@ class StateLoad {
   std::map<std::string, CollectionHolders> holders_;
 };
 
-Result<json> ScanPrivateKeys(const follower::JudgedState& held, const KeysQuestion& question,
+Result<json> ScanPrivateKeys(const committer::StateView& held, const KeysQuestion& question,
                              const std::string& collection) {
   json answer = {{"keys", json::array()}};
   json& keys = answer["keys"];
@@ -298,9 +298,9 @@ Result<json> DescribePrivateKeys(const DevWorld& world, const DevNodes& nodes, c
       return Fail(ErrorCode::kNotFound, "no peer of {} is a member of collection {}", named->msp_id, collection);
   }
   GRAPEVINE_ASSIGN(const auto& joined, FindServingChannel(nodes, holders.peers.front(), question.channel));
-  const follower::Follower& follower = *joined->follower();
-  const auto sets = joined->private_data()->reader().PinnedAt(follower.shown().height);
-  GRAPEVINE_ASSIGN(const auto& held, privatedata::HeldState(follower.shown_blocks(), sets).Freeze());
+  const committer::Committer& committer = *joined->committer();
+  const auto sets = joined->private_data()->reader().PinnedAt(committer.shown().height);
+  GRAPEVINE_ASSIGN(const auto& held, privatestore::HeldState(committer.shown_blocks(), sets).Freeze());
   auto keys = ScanPrivateKeys(*held, question, collection);
   if (const auto remedy = keys ? "" : FindRemedy(keys.error().message); !remedy.empty())
     return Fail(keys.error().code, "{}; {}", keys.error().message, remedy);
@@ -314,4 +314,4 @@ Result<protos::CollectionConfigPackage> ReadCommittedCollections(const DevWorld&
   return std::move(owner.collections);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

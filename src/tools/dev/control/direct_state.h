@@ -10,7 +10,7 @@
 #include "client/decoding/state_report.h"
 #include "peer/collection.pb.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Commits the entries in transactions of at most 100,000, which are signed with the keys of all peers of the channel.
 // All are checked before a peer or the orderer gets anything, and an error names the faulty entry. Returns {"written",
@@ -28,4 +28,4 @@ base::Result<protos::CollectionConfigPackage> ReadCommittedCollections(const Dev
                                                                        const std::string& channel,
                                                                        const std::string& chaincode);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "peer/events.pb.h"
 #include "wire/field_reader.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -290,4 +290,4 @@ void KeptStreams::Attach() {
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -11,7 +11,7 @@
 #include "base/executor.h"
 #include "base/transport.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using ChannelHeights = std::map<std::string, std::uint64_t>;
 
@@ -59,4 +59,4 @@ class KeptStreams final : public base::Server {
   std::map<std::uint64_t, std::unique_ptr<Listener>> listeners_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "services/gateway/relayed_call.h"
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -106,4 +106,4 @@ base::Status ProposalGuard::Check(const base::Bytes& signed_proposal, const base
   return {.code = base::StatusCode::kPermissionDenied, .message = std::move(message), .details = {}};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "base/transport.h"
 #include "dev/control/build_gate.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // An installation passes if it comes from a process of this user, or is signed by `administrator`; any other ends with
 // PERMISSION_DENIED. The gate decides on other proposals. One executor. It and the gate must outlive the services.
@@ -39,4 +39,4 @@ class ProposalGuard final : public base::Server {
   const std::function<void(const std::string&)> refused_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -14,7 +14,7 @@
 #include "base/ascii.h"
 #include "rpc/socket.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -92,4 +92,4 @@ bool IsOwnService(const base::Endpoint& address) {
   return !KnowsSocketOwners() || IsThisUserOrRoot(FindListenerOwner(address));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "base/transport.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns the user whose socket is connected from `client` to `server`, both numeric addresses with ports. Returns
 // nothing if that socket is closed or in another network namespace, or if the kernel does not tell. It does not block.
@@ -26,4 +26,4 @@ bool KnowsSocketOwners();
 base::Result<void> AdmitOwnChaincode(const base::Endpoint& client, const base::Endpoint& server);
 bool IsOwnService(const base::Endpoint& address);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -16,7 +16,7 @@
 #include "encoding/decode.h"
 #include "encoding/json_error.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -271,4 +271,4 @@ Result<StateFile> ParseStateFile(std::string text, const std::string& collection
   return StateFile{std::move(entries), std::move(warning)};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A file can become one transaction, which must fit into a gRPC message of 100 MB.
 inline constexpr std::size_t kMaxStateFileBytes = std::size_t{64} << 20;
@@ -36,4 +36,4 @@ base::Result<StateFile> ParseStateFile(std::string text, const std::string& coll
 // Returns "entry 3 ('asset7')" for the index 2.
 std::string NameStateEntry(std::size_t index, std::string_view key);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

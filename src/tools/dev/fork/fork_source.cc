@@ -12,7 +12,7 @@
 #include "dev/fork/forked_state.h"
 #include "os/remove_folder.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -175,4 +175,4 @@ void GreetFork(const DevWorld& world, bool is_continued) {
               "' has real private values, which later purges and expiry in the real channel do not reach");
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

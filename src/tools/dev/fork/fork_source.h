@@ -11,7 +11,7 @@
 #include "dev/dev_setup.h"
 #include "dev/dev_world.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 class ForkedState;
 struct RemoteBlock;
@@ -58,4 +58,4 @@ std::string DescribeFork(const DevFork& fork);
 // Tells the developer what the network, whose plan must have a fork, is a copy of.
 void GreetFork(const DevWorld& world, bool is_continued);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

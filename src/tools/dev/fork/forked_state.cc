@@ -17,7 +17,7 @@
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -50,7 +50,7 @@ void AddDeliveredWrites(ByteView sets, base::IndexBatch& batch) {
       if (!collections.field().IsBytes(2)) continue;
       const ByteView collection = collections.field().bytes;
       const std::string hashed = state::HashedNamespace(chaincode, ledger::BytesField(collection, 1));
-      for (const auto& [key, value] : privatedata::WrittenValuesOf(ledger::BytesField(collection, 2))) {
+      for (const auto& [key, value] : privatestore::WrittenValuesOf(ledger::BytesField(collection, 2))) {
         batch.Put(DeliveredWriteKey(hashed, crypto::Sha256(key).view()),
                   wire::FieldWriter().Bytes(kKeyOfWrite, key).Bytes(kValueOfWrite, value).Take());
       }
@@ -68,7 +68,7 @@ Result<void> WriteIfLarge(base::KeyValueIndex& index, base::IndexBatch& batch, s
 
 }  // namespace
 
-ForkedState::ForkedState(base::FileSystem& files, std::string folder, follower::SnapshotInfo info,
+ForkedState::ForkedState(base::FileSystem& files, std::string folder, committer::SnapshotInfo info,
                          std::unique_ptr<base::KeyValueIndex> index, std::unique_ptr<base::KeyValueIndex> values)
     : files_(files),
       folder_(std::move(folder)),
@@ -87,7 +87,7 @@ Result<std::unique_ptr<ForkedState>> ForkedState::Open(base::FileSystem& files, 
   auto index = runtime::LevelDbIndex::Open(folder + "/state");
   GRAPEVINE_ASSIGN(auto&& values,
                    index ? runtime::LevelDbIndex::Open(folder + "/private") : std::unexpected(index.error()));
-  follower::SnapshotInfo info;
+  committer::SnapshotInfo info;
   info.channel = std::move(channel);
   info.database = database;
   std::unique_ptr<ForkedState> state(
@@ -150,7 +150,7 @@ void ForkedState::NoteCollections(const state::BlockChanges& changes) {
 
 Result<ForkedState::PrivateKeysByCollection> ForkedState::Finish(const std::stop_token& stop) {
   GRAPEVINE_TRY(WritePending());
-  GRAPEVINE_ASSIGN(info_, follower::WriteSnapshotOfState(files_, snapshot(), info_, store_, ids_, collections_, stop));
+  GRAPEVINE_ASSIGN(info_, committer::WriteSnapshotOfState(files_, snapshot(), info_, store_, ids_, collections_, stop));
   return ProvePrivateValues(stop);
 }
 
@@ -164,23 +164,23 @@ Result<ForkedState::PrivateKeysByCollection> ForkedState::ProvePrivateValues(con
                          const state::StoredValue& hashed) -> Result<void> {
     if (stop.stop_requested()) return Fail(ErrorCode::kCancelled, "interrupted");
     const std::size_t end = name_space.find(mark);
-    const privatedata::SetPlace place{hashed.version.block, hashed.version.transaction, name_space.substr(0, end),
+    const privatestore::SetPlace place{hashed.version.block, hashed.version.transaction, name_space.substr(0, end),
                                       name_space.substr(end + mark.size())};
     if (place.chaincode == validation::kLifecycleNamespace) return {};
     GRAPEVINE_ASSIGN(const auto& write, values_->Get(DeliveredWriteKey(name_space, key_hash)));
-    PrivateKeys& keys = counts[privatedata::CollectionOf(place)];
+    PrivateKeys& keys = counts[privatestore::CollectionOf(place)];
     ++keys.live;
     if (!write || crypto::Sha256(ledger::BytesField(*write, kValueOfWrite)).view() != hashed.value) {
       ++keys.lacking;
       return {};
     }
     const ByteView key = ledger::BytesField(*write, kKeyOfWrite);
-    batch.Put(std::string(kProvedWrite).append(privatedata::PlaceKey(place)).append(key), *write);
+    batch.Put(std::string(kProvedWrite).append(privatestore::PlaceKey(place)).append(key), *write);
     return WriteIfLarge(*values_, batch, bytes, write->size() + name_space.size());
   };
   Result<void> done;
-  if (info_.files.contains(std::string(follower::kHashedStatePair) + ".data"))
-    done = follower::ReadSnapshotState({.files = &files_, .folder = snapshot()}, follower::kHashedStatePair, prove);
+  if (info_.files.contains(std::string(committer::kHashedStatePair) + ".data"))
+    done = committer::ReadSnapshotState({.files = &files_, .folder = snapshot()}, committer::kHashedStatePair, prove);
   if (done) done = values_->Write(batch, /*sync=*/false);
   if (!done) return std::unexpected(done.error());
   return counts;
@@ -192,11 +192,11 @@ Result<void> ForkedState::CopyPrivateData(const std::string& organization, const
   for (const state::CollectionPackage& package : collections_)
     tables[package.chaincode] = validation::ParseCollections(package.content).value_or(validation::CollectionTable());
   const std::string implicit = std::string(validation::kImplicitCollectionPrefix) + organization;
-  const privatedata::ImportedSets imported(store, channel);
+  const privatestore::ImportedSets imported(store, channel);
   base::IndexBatch batch;
   std::size_t bytes = 0;
   Result<void> copied;
-  std::optional<privatedata::SetPlace> place;
+  std::optional<privatestore::SetPlace> place;
   wire::FieldWriter set;
   const auto end_set = [&] {
     if (!place) return;
@@ -210,11 +210,11 @@ Result<void> ForkedState::CopyPrivateData(const std::string& organization, const
   };
   auto scanned = values_->Scan(kProvedWrite, [&](ByteView key, ByteView write) {
     key.remove_prefix(kProvedWrite.size());
-    if (auto next = privatedata::TakePlace(key); next != place) {
+    if (auto next = privatestore::TakePlace(key); next != place) {
       end_set();
       place = std::move(next);
     }
-    set.Element(privatedata::kWritesField, write);
+    set.Element(privatestore::kWritesField, write);
     return copied.has_value();
   });
   if (!scanned) return scanned;
@@ -222,4 +222,4 @@ Result<void> ForkedState::CopyPrivateData(const std::string& organization, const
   return copied && !batch.changes.empty() ? store.Write(batch, /*sync=*/true) : copied;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

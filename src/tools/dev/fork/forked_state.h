@@ -17,7 +17,7 @@
 #include "state/state_store.h"
 #include "validation/chain_validator.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Call Apply for all blocks from 0 on, then Finish, then CopyPrivateData for each peer. Its memory does not depend on
 // the number of blocks or keys. One thread at a time; all calls block on the disk. After an error it is of no use.
@@ -45,7 +45,7 @@ class ForkedState {
   std::string snapshot() const { return folder_ + "/snapshot"; }
 
  private:
-  ForkedState(base::FileSystem& files, std::string folder, follower::SnapshotInfo info,
+  ForkedState(base::FileSystem& files, std::string folder, committer::SnapshotInfo info,
               std::unique_ptr<base::KeyValueIndex> index, std::unique_ptr<base::KeyValueIndex> values);
   base::Result<void> WritePending();
   void NoteCollections(const state::BlockChanges& changes);
@@ -53,7 +53,7 @@ class ForkedState {
 
   base::FileSystem& files_;
   const std::string folder_;
-  follower::SnapshotInfo info_;
+  committer::SnapshotInfo info_;
   const std::unique_ptr<base::KeyValueIndex> index_;
   const std::unique_ptr<base::KeyValueIndex> values_;  // It has the private data.
   state::StateStore store_{*index_};
@@ -61,9 +61,9 @@ class ForkedState {
   state::MemoryState pending_{written_};
   std::vector<state::BlockChanges> pending_blocks_;  // Only `pending_` has their keys.
   std::size_t pending_bytes_ = 0;                    // This is the size of those blocks.
-  validation::ChainJudge validator_;
-  follower::SnapshotPairWriter ids_{files_, snapshot(), follower::kTransactionIdsPair};
+  validation::ChainValidator validator_;
+  committer::SnapshotPairWriter ids_{files_, snapshot(), committer::kTransactionIdsPair};
   std::vector<state::CollectionPackage> collections_;  // oldest first
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -3,8 +3,8 @@
 
 #include "webui/page_parts.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
-extern const view::PageParts kBrowserParts;
+extern const webui::PageParts kBrowserParts;
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "dev/page/transaction_describer.h"
 #include "client/decoding/transaction_report.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -158,4 +158,4 @@ Result<json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& 
   return TransactionDescriber(ledger).Describe(transaction, place, block.code(place.transaction));
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -22,7 +22,7 @@
 #include "validation/validation_code.h"
 #include "webui/page.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -35,7 +35,7 @@ namespace {
 // Returns null unless the peer validates the channel's blocks.
 node::Channel* FindBrowsedChannel(const BrowsedPeer& one, const std::string& channel) {
   node::Channel* const joined = one.peer->FindChannel(channel);
-  return joined != nullptr && joined->follower() != nullptr ? joined : nullptr;
+  return joined != nullptr && joined->committer() != nullptr ? joined : nullptr;
 }
 
 // Returns the planned channels, and those that peers have joined since.
@@ -75,8 +75,8 @@ json DescribeOverview(const LedgerPageSources& page, const HttpRequest& request)
     if (chosen.empty() ? overview["channels"].size() > 1 : channel != chosen) continue;
     for (const BrowsedPeer& one : peers | std::views::filter(is_member)) {
       node::Channel& joined = *FindBrowsedChannel(one, channel);
-      overview["peers"].push_back({{"name", one.name}, {"height", joined.follower()->height()}});
-      stamp += joined.follower()->height();
+      overview["peers"].push_back({{"name", one.name}, {"height", joined.committer()->height()}});
+      stamp += joined.committer()->height();
       if (joined.private_data() == nullptr) continue;
       for (const auto& [name, use] : joined.private_data()->collections())
         stamp += use.held + use.purged + use.expired * 2;
@@ -93,15 +93,15 @@ base::Handle AnswerView(const LedgerPageSources& page, const LedgerView& view, c
   const auto question = ParseLedgerQuestion(request.arguments);
   if (!peer || !question) return RefusePage(respond, peer ? question.error() : peer.error());
   node::Channel& joined = *FindBrowsedChannel(*peer, question->channel);
-  const follower::Follower& follower = *joined.follower();
-  std::optional<privatedata::CommittedReader> private_sets;
+  const committer::Committer& committer = *joined.committer();
+  std::optional<privatestore::CommittedReader> private_sets;
   if (joined.private_data() != nullptr) private_sets = joined.private_data()->reader();
   std::vector<std::string> organizations;
-  if (follower.config() != nullptr) {
-    for (const auto& [msp_id, unused] : follower.config()->application_organizations()) organizations.push_back(msp_id);
+  if (committer.config() != nullptr) {
+    for (const auto& [msp_id, unused] : committer.config()->application_organizations()) organizations.push_back(msp_id);
   }
-  return follower.Read(
-      [private_sets, organizations, question = *question, answer = view.answer](const follower::JudgedBlocks& blocks) {
+  return committer.Read(
+      [private_sets, organizations, question = *question, answer = view.answer](const committer::ValidatedBlocks& blocks) {
         return PageAnswer(
             answer({.blocks = blocks, .private_sets = private_sets, .organizations = organizations}, question));
       },
@@ -126,18 +126,18 @@ Result<json> DescribePackageIndexes(const LedgerPageSources& page, const HttpReq
 
 // Answers {"next": the cursor for "since", "behind": false, "transactions": absent if "since" is that cursor}, or null.
 base::Handle AnswerNewest(const LedgerPageSources& page, const HttpRequest& request, RespondToPage respond) {
-  const follower::Follower* follower = nullptr;
+  const committer::Committer* committer = nullptr;
   for (const std::string& channel : BrowsedChannels(page)) {
     node::Channel* const joined = FindBrowsedChannel(page.peers().front(), channel);
-    if (follower == nullptr && joined != nullptr) follower = joined->follower();
+    if (committer == nullptr && joined != nullptr) committer = joined->committer();
   }
-  if (follower == nullptr || !page.access.Check(request)) {
+  if (committer == nullptr || !page.access.Check(request)) {
     respond(PageResponse("null"));
     return {};
   }
-  const std::string next = fmt::format("{}-{}", page.generation, follower->height());
-  return follower->Read(
-      [next, is_known = next == EntryOrEmpty(request.arguments, "since")](const follower::JudgedBlocks& blocks) {
+  const std::string next = fmt::format("{}-{}", page.generation, committer->height());
+  return committer->Read(
+      [next, is_known = next == EntryOrEmpty(request.arguments, "since")](const committer::ValidatedBlocks& blocks) {
         json answer = {{"next", next}, {"behind", false}};
         if (!is_known) answer["transactions"] = ViewNewestTransactions({.blocks = blocks}).value_or(json::array());
         return PageResponse(CompactJson(answer));
@@ -297,7 +297,7 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
   const auto page = std::make_shared<const LedgerPageSources>(std::move(page_sources));
   PageRoutes routes(page->world.waiter.loop(), sources.routes, page->access);
   GuardLogSpec(page->world, page->access, sources);
-  routes.AddHtml("/network", view::Page(), view::PagePolicy());
+  routes.AddHtml("/network", webui::Page(), webui::PagePolicy());
   // The operations endpoint serves this route on loopback, as on any peer.
   if (page->access.is_exposed) {
     routes.AddImmediate("/network.json", [network = sources.network](const HttpRequest& request) {
@@ -327,4 +327,4 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
   RefuseUnlistedRoutes(sources.routes);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -21,7 +21,7 @@
 #include "operations/operations_server.h"
 #include "runtime/real_peer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct BrowsedPeer {
   std::string name;
@@ -44,4 +44,4 @@ struct LedgerPageSources {
 // Ledgers are read by the peers' workers, and only while a page asks.
 void AddLedgerPage(LedgerPageSources page, runtime::OperationsOptions& options, runtime::OperationsSources& sources);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include "client/printable.h"
 #include "dev/page/ledger_views.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -63,4 +63,4 @@ Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::stri
   return question;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -21,7 +21,7 @@
 #include "client/decoding/conflict_explainer.h"
 #include "privatestore/store/committed_store.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The bounds of one answer. Every list advances by at least one entry, however large that is.
 struct LedgerViewBounds {
@@ -40,8 +40,8 @@ struct LedgerViewBounds {
 
 // One channel at one peer. It serves one request.
 struct BrowsedLedger {
-  const follower::JudgedState& blocks;
-  std::optional<privatedata::CommittedReader> private_sets{};  // nothing: the peer holds none
+  const committer::StateView& blocks;
+  std::optional<privatestore::CommittedReader> private_sets{};  // nothing: the peer holds none
   std::vector<std::string> organizations{};                    // the channel's MSP ids, for implicit collections
   LedgerViewBounds bounds{};
   RemoteLedger* remote = nullptr;   // It is `blocks`, if they are read over the network.
@@ -53,7 +53,7 @@ struct BrowsedLedger {
   // Tells whether a scan is overdue, and would have to wait for this block.
   bool PausesAt(std::uint64_t block) const;
   // Returns null if the ledger is read over the network, which offers neither collections nor a search for ids.
-  const follower::JudgedBlocks* local() const { return dynamic_cast<const follower::JudgedBlocks*>(&blocks); }
+  const committer::ValidatedBlocks* local() const { return dynamic_cast<const committer::ValidatedBlocks*>(&blocks); }
 };
 
 // The arguments of a request. Each view says which ones it takes.
@@ -124,4 +124,4 @@ extern const std::array<PeerView, 3> kPeerViews;
 // Returns "BLOCK.TRANSACTION".
 std::string PlaceText(const state::Version& place);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

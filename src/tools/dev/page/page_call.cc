@@ -7,7 +7,7 @@
 #include "base/base64.h"
 #include "validation/chaincode_definitions.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -44,4 +44,4 @@ base::Result<PageCall> ParsePageCall(const std::string& body) {
   return call;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

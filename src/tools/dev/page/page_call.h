@@ -6,7 +6,7 @@
 #include "base/result.h"
 #include "client/client_user.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 struct PageCall {
   ChaincodeRequest request{};
@@ -19,4 +19,4 @@ struct PageCall {
 // if the body is malformed, and with kDenied if it calls _lifecycle.
 base::Result<PageCall> ParsePageCall(const std::string& body);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

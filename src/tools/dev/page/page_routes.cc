@@ -16,7 +16,7 @@
 #include "os/worker_pool.h"
 #include "webui/assembled_page.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ErrorCode;
 using base::Fail;
@@ -119,8 +119,8 @@ base::Result<void> PageAccess::Check(const HttpRequest& request) const {
 
 PageRoutes::PageRoutes(base::Executor& executor, std::map<std::string, PageRoute>& table, PageAccess access)
     : table_(table), access_(std::move(access)), pool_(std::make_shared<Pool>(Pool{executor, {}, 0})) {
-  static const std::string policy = view::PolicyOf(kBrowserParts);
-  static const std::string html = view::Assemble(kBrowserParts);
+  static const std::string policy = webui::PolicyOf(kBrowserParts);
+  static const std::string html = webui::Assemble(kBrowserParts);
   AddHtml("/", html, policy);
 }
 
@@ -195,4 +195,4 @@ base::Handle RefusePage(RespondToPage& respond, const base::Error& error) {
   return {};
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -10,7 +10,7 @@
 #include "dev/page/ledger_views.h"
 #include "http/http_server.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using PageRoute = runtime::HttpServer::Handler;
 using RespondToPage = runtime::HttpServer::Respond;
@@ -69,4 +69,4 @@ base::HttpResponse PageAnswer(const base::Result<nlohmann::json>& answer);
 // Responds with an error, and returns the empty handle of such a route.
 base::Handle RefusePage(RespondToPage& respond, const base::Error& error);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -13,7 +13,7 @@
 #include "project/source_tokens.h"
 #include "project/texts.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 namespace {
 
 constexpr std::size_t kMaxSearchedEntries = 10'000;  // This counts files and folders.
@@ -130,4 +130,4 @@ std::string NameParameters(const std::string& metadata, const std::string& folde
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "state/json_object.h"
 #include "wire/field_writer.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::Result;
 using nlohmann::json;
@@ -92,4 +92,4 @@ Result<json> ViewQuery(const LedgerQuestion& question, PeerClient& peer) {
 const std::array<PeerView, 3> kPeerViews = {
     {{"definitions", ViewDefinitions}, {"members", ViewMembers}, {"query", ViewQuery}}};
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

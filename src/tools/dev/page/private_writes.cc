@@ -4,7 +4,7 @@
 
 #include "privatestore/reading/committed_values.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 
@@ -39,9 +39,9 @@ std::optional<std::string> PrivateWrites::FindCurrent(ByteView chaincode, ByteVi
   if (write == nullptr) return std::nullopt;
   if (write->value) return write->value;
   auto earlier =
-      privatedata::CommittedValues(*ledger_.private_sets, ledger_.blocks).Find(chaincode, collection, write->key);
+      privatestore::CommittedValues(*ledger_.private_sets, ledger_.blocks).Find(chaincode, collection, write->key);
   if (!earlier || !*earlier || (*earlier)->version != hashed.version) return std::nullopt;
   return std::move((*earlier)->value);
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

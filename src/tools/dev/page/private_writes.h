@@ -11,7 +11,7 @@
 #include "dev/page/ledger_views.h"
 #include "client/decoding/private_sets.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Serves one job, and reads each private set once. Calls block on the disk. `ledger` must outlive it.
 class PrivateWrites {
@@ -47,4 +47,4 @@ class PrivateWrites {
 // Returns "hash 0123456789abcdef...", which stands for a key or value that the peer does not hold.
 std::string HashText(base::ByteView hash);
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

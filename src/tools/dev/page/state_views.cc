@@ -20,7 +20,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/key_change.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using base::ErrorCode;
@@ -117,8 +117,8 @@ Result<json> ListPublicKeys(const BrowsedLedger& ledger, const LedgerQuestion& q
 Result<json> ListHeldKeys(const BrowsedLedger& ledger, const LedgerQuestion& question, ByteView first) {
   const auto not_held = Fail(ErrorCode::kNotFound, "this peer holds only the hashes: go back to the first page");
   if (ledger.local() == nullptr || !ledger.private_sets || ledger.private_sets->guard() == nullptr) return not_held;
-  const auto held = privatedata::HeldState(*ledger.local(), ledger.private_sets).Freeze();
-  const auto terms = held ? privatedata::FindCollection(**held, {question.chaincode, question.collection}, UINT64_MAX)
+  const auto held = privatestore::HeldState(*ledger.local(), ledger.private_sets).Freeze();
+  const auto terms = held ? privatestore::FindCollection(**held, {question.chaincode, question.collection}, UINT64_MAX)
                           : std::unexpected(held.error());
   if (!terms) return std::unexpected(terms.error());
   if (!*terms || !(*terms)->IsMember(ledger.private_sets->guard()->organization)) return not_held;
@@ -345,7 +345,7 @@ Result<json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question
 Result<json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& question) {
   constexpr std::size_t kMinIdCharacters = 6;
   constexpr std::size_t kWholeIdCharacters = 64;
-  const follower::JudgedState& blocks = ledger.blocks;
+  const committer::StateView& blocks = ledger.blocks;
   if (question.text.empty()) return Fail(ErrorCode::kInvalid, "name what to search for with 'text'");
   json answer = {{"ids", json::array()}, {"keys", json::array()}, {"notSearched", json::array()}};
   const auto succeeds = [&](const char* what, const auto& result) {
@@ -380,4 +380,4 @@ Result<json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& quest
   return answer;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

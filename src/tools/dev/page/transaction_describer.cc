@@ -13,7 +13,7 @@
 #include "validation/chaincode_definitions.h"
 #include "validation/key_change.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 using base::ByteView;
 using nlohmann::json;
@@ -263,4 +263,4 @@ json& TransactionDescriber::AddRow(const char* list, ByteView chaincode, ByteVie
   return row;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -15,7 +15,7 @@
 #include "client/decoding/transaction_report.h"
 #include "validation/transaction.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Returns {"key": for the eye, "link": the key as a request takes it, unless it is too long for that}.
 nlohmann::json LinkToKey(base::ByteView key, const LedgerViewBounds& bounds);
@@ -62,4 +62,4 @@ class TransactionDescriber {
   nlohmann::json described_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

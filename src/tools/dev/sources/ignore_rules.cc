@@ -6,7 +6,7 @@
 #include <ranges>
 #include <utility>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -70,4 +70,4 @@ bool IgnoreRules::Excludes(const std::string& path, bool is_folder) const {
   return last != nullptr && !last->is_negated;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // Libraries, logs, and the files of editors and other tools. The project's ignore files can override these.
 inline constexpr char kUsuallyIgnored[] =
@@ -34,4 +34,4 @@ class IgnoreRules {
   std::size_t count_ = 0;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A wrong guess here costs one more build. The opposite one would leave old code running. So it guesses only
 // before the first edit, and when builds keep starting themselves.
@@ -82,4 +82,4 @@ std::set<std::string> SourceChanges::TakeChanged() {
   return paths;
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

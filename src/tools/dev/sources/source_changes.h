@@ -9,7 +9,7 @@
 
 #include "dev/sources/source_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // A file that has changed during so many builds in a row, and not between them, is taken for their output.
 inline constexpr int kBuildsUntilOutput = 3;
@@ -47,4 +47,4 @@ class SourceChanges {
   std::map<std::string, int> suspects_;  // by path: during how many builds in a row it has changed
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

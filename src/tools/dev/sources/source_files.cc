@@ -14,7 +14,7 @@
 #include "dev/dev_files.h"
 #include "encoding/decode.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -225,4 +225,4 @@ void SourceFiles::Compare(const std::string& path, Folder& folder, const std::se
   }
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

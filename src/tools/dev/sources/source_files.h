@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "dev/sources/ignore_rules.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 inline constexpr std::size_t kMaxSourceFiles = 1'000'000;  // folders count, too; further ones are not watched
 // A larger file counts as changed whenever it is written.
@@ -105,4 +105,4 @@ class SourceFiles {
   std::size_t read_ahead_ = 0;             // how many files it has looked at above its allowance
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

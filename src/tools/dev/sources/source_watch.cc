@@ -13,7 +13,7 @@
 
 #include "dev/dev_files.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 namespace {
 
@@ -119,4 +119,4 @@ void SourceWatch::LookLater() {
   });
 }
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

@@ -12,7 +12,7 @@
 #include "base/io_loop.h"
 #include "dev/sources/source_changes.h"
 
-namespace grapevine::app {
+namespace grapevine::tools {
 
 // The system tells it which folders to read again. It also reads all of them in turn, because mounts of containers and
 // virtual machines tell nothing. One executor; it blocks on the disk, at first for all files and then for a few.
@@ -65,4 +65,4 @@ class SourceWatch {
   base::Handle turn_;
 };
 
-}  // namespace grapevine::app
+}  // namespace grapevine::tools

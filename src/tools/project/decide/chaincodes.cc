@@ -9,7 +9,7 @@
 #include "project/decide/decisions.h"
 #include "validation/system_chaincodes.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr std::size_t kMaxListedChaincodes = 20;
@@ -288,4 +288,4 @@ void DecideChaincodes(const Evidence& evidence, FoundNetwork& network) {
   }
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -9,13 +9,13 @@
 #include "project/names.h"
 #include "datafolder/data_folder.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 std::string NameAfterProfile(const std::string& profile) {
   std::string name = base::ToLower(profile);
-  std::erase_if(name, [](char letter) { return letter != '-' && !runtime::IsChannelName(std::string("a") + letter); });
-  return runtime::IsChannelName(name) ? name : "channel";
+  std::erase_if(name, [](char letter) { return letter != '-' && !datafolder::IsChannelName(std::string("a") + letter); });
+  return datafolder::IsChannelName(name) ? name : "channel";
 }
 
 class ChannelDecision {
@@ -106,7 +106,7 @@ class ChannelDecision {
   // or a chaincode if there are other names.
   void TakeScripted() {
     const auto is_own = [](const ChannelCandidate& one) {
-      return runtime::IsChannelName(one.value) && one.value != "mychannel" && one.place.tier() == Rank::kScript;
+      return datafolder::IsChannelName(one.value) && one.value != "mychannel" && one.place.tier() == Rank::kScript;
     };
     const auto uses_default = [](const Deployment& one) {
       return one.folder && one.channel == "mychannel" && one.place.rank == Rank::kDocumented;
@@ -118,7 +118,7 @@ class ChannelDecision {
     std::optional<Rank> best;
     bool is_confirmed = false;
     for (const ChannelCandidate& one : scripted_) {
-      if (!runtime::IsChannelName(one.value) || (skips_default && one.value == "mychannel" && !IsAsked(one.value)))
+      if (!datafolder::IsChannelName(one.value) || (skips_default && one.value == "mychannel" && !IsAsked(one.value)))
         continue;
       const auto is_confirmed_there = [&](const ChannelCandidate& other) {
         return other.place.entry == one.place.entry && IsAsked(other.value);
@@ -152,7 +152,7 @@ class ChannelDecision {
   void TakeHinted() {
     for (const Candidate& one : ValuesOfVariables(evidence_.files, {"channelname"})) {
       scripted_.push_back({one, ""});
-      if (network_.channels.empty() && runtime::IsChannelName(one.value)) Add(one.value, one.value);
+      if (network_.channels.empty() && datafolder::IsChannelName(one.value)) Add(one.value, one.value);
     }
   }
 
@@ -188,4 +188,4 @@ void DecideChannels(const Evidence& evidence, const std::set<std::string>& other
   ChannelDecision(evidence, network).Decide(other_profiles);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -9,7 +9,7 @@
 #include "project/application_evidence.h"
 #include "project/script_evidence.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct Evidence {
   const ProjectFiles& files;
@@ -44,4 +44,4 @@ std::string ExplainName(const std::string& name, const std::vector<NameCandidate
 // Returns the length of the longest part that two names share, without words such as "channel".
 std::size_t Resemblance(const std::string& a, const std::string& b);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -10,7 +10,7 @@
 #include "project/chaincode_folders.h"
 #include "project/decide/decisions.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Tells whether all quoted principals of a policy, as 'Org1MSP.peer', are of the channel's members.
@@ -142,4 +142,4 @@ void DecideDefinition(const Evidence& evidence, const Deployment* deployment, co
   DecideCalls(evidence, *deployment, network, channel, chaincode);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -10,7 +10,7 @@
 #include "project/names.h"
 #include "project/shell/utilities.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr std::size_t kMaxFoundCopies = 60;
@@ -377,4 +377,4 @@ void DecidePaths(const Evidence& evidence, FoundNetwork& network) {
   DecideCaKeys(WithLabels(evidence.application.ca_keys, network), network);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -10,7 +10,7 @@
 #include "project/shell/script_sources.h"
 #include "project/shell/utilities.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Splits at commas outside of double quotes, as the client splits the value of an option.
@@ -232,4 +232,4 @@ void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
   NoteUnknownAffiliations(evidence.application, network);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -7,7 +7,7 @@
 #include "project/decide/decisions.h"
 #include "project/names.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 std::vector<Candidate> AskedNames(const std::vector<NameCandidate>& candidates) {
   std::vector<Candidate> names;
@@ -89,4 +89,4 @@ void NoteUnmetNames(const Evidence& evidence, FoundNetwork& network) {
     network.notes.push_back(fmt::format("GAP: options outside of shell scripts are left out: {}.", SomeOf(unread)));
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -4,7 +4,7 @@
 
 #include "project/shell/utilities.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 bool ScriptCommand::Has(std::string_view word) const { return std::ranges::find(words, word) != words.end(); }
 
@@ -46,4 +46,4 @@ std::optional<std::string> ScriptCommand::Locate(const std::string& written,
   return std::nullopt;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -11,7 +11,7 @@
 #include "project/project_files.h"
 #include "project/shell/values.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 struct ScriptCommand {
   Place place;
@@ -32,4 +32,4 @@ struct ScriptCommand {
                                     const std::function<bool(const std::string&)>& exists) const;
 };
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -8,7 +8,7 @@
 #include "project/names.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Turns each OPEN NAME CLOSE into ${NAME}.
@@ -99,4 +99,4 @@ ShellNode CommandsOfFile(const std::string& path, std::string text) {
   return script;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

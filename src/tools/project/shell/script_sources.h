@@ -5,7 +5,7 @@
 
 #include "project/shell/syntax.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 bool IsDocument(const std::string& path);
 // Tells by its name whether a file that is no document may have commands.
@@ -14,4 +14,4 @@ bool MayBeScript(const std::string& path);
 // Returns the commands of a file, with the lines on which they stand.
 ShellNode CommandsOfFile(const std::string& path, std::string text);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

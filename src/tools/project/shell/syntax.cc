@@ -6,7 +6,7 @@
 #include "base/ascii.h"
 #include "project/project_files.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 class ShellParser {
@@ -244,4 +244,4 @@ std::size_t SkipShellGroup(std::string_view text, std::size_t start, int depth) 
 
 ShellNode ParseShell(std::string_view text, int first_line) { return ShellParser(text, first_line).Script(); }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 inline constexpr int kMaxShellNesting = 40;
 
@@ -37,4 +37,4 @@ ShellNode ParseShell(std::string_view text, int first_line = 1);
 // Returns the position behind the quotation or the brackets that begin at `start`, or the end of the text.
 std::size_t SkipShellGroup(std::string_view text, std::size_t start, int depth = 0);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

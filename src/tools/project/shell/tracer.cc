@@ -6,7 +6,7 @@
 #include "base/ascii.h"
 #include "project/shell/script_sources.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr int kMaxTraceDepth = 120;
@@ -251,4 +251,4 @@ void ScriptTracer::RunWhile(const ShellNode& node) {
   is_cut_short_ |= !is_repeating;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -14,7 +14,7 @@
 #include "project/shell/syntax.h"
 #include "project/shell/utilities.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // Work is counted in bytes of expanded text, and each statement adds kWorkOfStatement.
 inline constexpr std::size_t kWorkOfStatement = 50;
@@ -95,4 +95,4 @@ class ScriptTracer {
   std::vector<ScriptCommand> commands_;
 };
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -9,7 +9,7 @@
 #include "project/shell/script_sources.h"
 #include "project/shell/tracer.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 // Returns the position of the first word from `at` on that is no option of Docker, nor the value of one.
@@ -315,4 +315,4 @@ void ScriptTracer::Record(const Words& words) {
   commands_.push_back(std::move(command));
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

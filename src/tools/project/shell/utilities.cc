@@ -7,7 +7,7 @@
 
 #include "base/ascii.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 Truth CompareWords(const std::string& a, const std::string& sign, const std::string& b) {
@@ -113,4 +113,4 @@ std::string OutputOf(const Words& words, const std::string& input, const std::st
   return UnknownValue(program);
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -7,7 +7,7 @@
 #include "project/project_files.h"
 #include "project/shell/values.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 // Scripts see the project's folder under this path.
 inline constexpr std::string_view kShellRoot = "/.outside/.project";
@@ -25,4 +25,4 @@ Truth EvaluateTest(const Words& words, const ProjectFiles& files, const std::str
 // Returns what a command prints, which is unknown for most programs. Precondition: it has a word.
 std::string OutputOf(const Words& words, const std::string& input, const std::string& folder);
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

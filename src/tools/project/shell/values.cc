@@ -10,7 +10,7 @@
 #include "project/project_files.h"
 #include "project/shell/syntax.h"
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 namespace {
 
 constexpr char kFieldBreak[] = "\x1f";
@@ -346,4 +346,4 @@ std::optional<std::int64_t> ShellValues::Calculate(std::string_view expression, 
              : std::nullopt;
 }
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

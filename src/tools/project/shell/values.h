@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace grapevine::app::project {
+namespace grapevine::tools::project {
 
 using Words = std::vector<std::string>;
 using ShellVariables = std::map<std::string, std::string>;
@@ -77,4 +77,4 @@ class ShellValues {
   int depth_ = 0;
 };
 
-}  // namespace grapevine::app::project
+}  // namespace grapevine::tools::project

@@ -202,14 +202,14 @@ class Peer::Impl {
   std::string SnapshotOfPublicState() {
     simulation::SimulatedDisk disk;
     disk.MakeFolder("snapshot").value();
-    follower::WriteSnapshot(disk, "snapshot", kChannel, config_.database, channel_.follower().blocks()).value();
+    committer::WriteSnapshot(disk, "snapshot", kChannel, config_.database, channel_.committer().blocks()).value();
     const auto file = disk.OpenForRead("snapshot/public_state.data").value();
     return std::string(file->ReadAt(0, file->Size().value()).value());
   }
 
   std::vector<std::string> KeysOfIndex(const std::vector<std::string>& columns) {
-    const auto state = channel_.follower().blocks().Freeze().value();
-    auto cursor = follower::IndexCursor::Open(*state, name_, {.columns = columns, .first = "", .end = "\xff"}).value();
+    const auto state = channel_.committer().blocks().Freeze().value();
+    auto cursor = committer::IndexCursor::Open(*state, name_, {.columns = columns, .first = "", .end = "\xff"}).value();
     std::vector<std::string> keys;
     while (const auto entry = cursor.value().Next().value()) keys.push_back(entry->key);
     return keys;
@@ -330,7 +330,7 @@ class Peer::Impl {
                                    .value();
   simulation::SimulatedDisk disk_;
   chaincode::InstalledPackages packages_{environment_, disk_, "packages", {}, {}};
-  node::ChannelIndexes indexes_{environment_, packages_, channel_.follower(), nullptr};
+  node::ChannelIndexes indexes_{environment_, packages_, channel_.committer(), nullptr};
   ChaincodeLink link_{world_.executor};
   chaincode::Chaincodes chaincodes_{environment_, link_};
   KeptSets sets_{world_.executor};

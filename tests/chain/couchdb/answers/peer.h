@@ -1,4 +1,4 @@
-// A node with `stateDatabase: CouchDB` in virtual time: the product's endorser, ledger and follower, with one chaincode
+// A node with `stateDatabase: CouchDB` in virtual time: the product's endorser, ledger and committer, with one chaincode
 // on the channel "mychannel" of two organisations.
 #pragma once
 

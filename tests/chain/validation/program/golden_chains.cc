@@ -1,4 +1,4 @@
-// golden_chains DIR...: judges recorded chains anew (tests/data/validation/README.md has the layout) and prints the
+// golden_chains DIR...: validates recorded chains again (tests/data/validation/README.md has the layout) and prints the
 // first difference of each. Ends with status 1 if there is one.
 #include <exception>
 #include <iostream>
@@ -14,7 +14,7 @@ int main(int argc, char** argv) {
   for (int i = 1; i < argc; ++i) {
     std::string difference;
     try {
-      difference = grapevine::validation::testing::GoldenFolder(argv[i]).JudgeAll();
+      difference = grapevine::validation::testing::GoldenFolder(argv[i]).ValidateAll();
     } catch (const std::exception& error) {
       difference = error.what();
     }
