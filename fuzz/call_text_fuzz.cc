@@ -29,7 +29,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   };
   const auto one = execute(first, second);
   check(tools::DescribeRequest(one.exchanges.front().request));
-  for (const tools::LedgerAccess& read : tools::EffectsOf(one).reads) check(tools::DescribeResult(read, false, data[0]));
+  for (const tools::LedgerAccess& read : tools::EffectsOf(one).reads)
+    check(tools::DescribeResult(read, false, data[0]));
   for (const tools::Difference& difference : tools::Compare(one, execute(second, first), {}).list) {
     check(difference.what + difference.first + difference.second);
   }

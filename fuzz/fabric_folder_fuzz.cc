@@ -4,12 +4,12 @@
 
 #include "carried_set.h"
 #include "database/leveldb_index.h"
+#include "datafolder/takeover/fabric_folder.h"
+#include "datafolder/takeover/mirror_batch.h"
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
 #include "os/posix_files.h"
 #include "os/throwaway_data.h"
-#include "datafolder/takeover/fabric_folder.h"
-#include "datafolder/takeover/mirror_batch.h"
 #include "target.h"
 
 namespace grapevine::fuzz {

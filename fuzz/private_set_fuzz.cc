@@ -29,7 +29,8 @@ bool Fuzz(std::string_view input) {
   const std::string rest = privatestore::WithoutKeys(input, is_purged);
   std::erase_if(written, is_purged);
   std::erase_if(metadata, [&](const std::string& name) { return is_purged(crypto::Sha256(name).view()); });
-  Require(privatestore::WrittenKeyHashes(rest) == written && privatestore::KeysWithMetadata(rest) == metadata, "a purge removes exactly its keys");
+  Require(privatestore::WrittenKeyHashes(rest) == written && privatestore::KeysWithMetadata(rest) == metadata,
+          "a purge removes exactly its keys");
 
   const std::string key = crypto::Sha256("key").ToString();
   const std::string value = crypto::Sha256("value").ToString();

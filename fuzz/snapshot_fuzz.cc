@@ -1,7 +1,7 @@
 // Reads a snapshot, whose signable metadata, state metadata and state data are the input's parts. Errors name the
 // snapshot, and altered, shortened or extended files are refused.
-#include "crypto/hash.h"
 #include "committer/snapshot_reader.h"
+#include "crypto/hash.h"
 #include "simulation/simulated_disk.h"
 #include "target.h"
 #include "wire/field_writer.h"
@@ -34,7 +34,7 @@ bool Fuzz(std::string_view input) {
   const std::string data = TakePart(input);
   append(committer::kSignableFile, signable);
   append(committer::kAdditionalFile, "{\n    \"snapshot_hash\": \"" + crypto::Sha256(signable).ToHex() +
-                                        "\",\n    \"last_block_commit_hash\": \"\"\n}");
+                                         "\",\n    \"last_block_commit_hash\": \"\"\n}");
   for (const std::string pair : {"public_state", "txids"}) {
     append(pair + ".metadata", metadata);
     append(pair + ".data", data);

@@ -6,9 +6,9 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "base/escaping.h"
 #include "cli/commands.h"
 #include "cli/random_changes.h"
-#include "base/escaping.h"
 #include "support/seeds.h"
 
 namespace grapevine::tools::reconfig {

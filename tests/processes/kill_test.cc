@@ -20,10 +20,10 @@
 #include <utility>
 #include <vector>
 
-#include "cli/demo/replay_orderer.h"
-#include "base/random.h"
 #include "admin/admin_client.h"
 #include "admin/admin_protocol.h"
+#include "base/random.h"
+#include "cli/demo/replay_orderer.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"
 #include "os/posix_files.h"

@@ -12,9 +12,9 @@
 #include "base/ascii.h"
 #include "database/rocksdb_recovery.h"
 #include "database/storage_memory.h"
-#include "os/posix_files.h"
 #include "datafolder/backup/backup.h"
 #include "datafolder/data_folder.h"
+#include "os/posix_files.h"
 #include "synced_disk.h"
 #include "testnet/block_maker.h"
 

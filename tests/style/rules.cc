@@ -107,10 +107,10 @@ const Outside kChance = {"randomness or the environment",
                          {}};
 
 std::vector<const Outside*> ForbiddenIn(std::string_view library) {
-  static const Words kPure = {
-      "wire",     "msp",        "comm",        "spreading",    "membership",  "channel", "statetransfer",
-      "election", "delivery",   "privatedata", "privatestore", "chaincode", "endorsement", "query",   "config",
-      "node",     "simulation", "scenario",    "testnet",   "ca",          "pairing", "encoding"};
+  static const Words kPure = {"wire",          "msp",      "comm",     "spreading",   "membership",   "channel",
+                              "statetransfer", "election", "delivery", "privatedata", "privatestore", "chaincode",
+                              "endorsement",   "query",    "config",   "node",        "simulation",   "scenario",
+                              "testnet",       "ca",       "pairing",  "encoding"};
   if (kPure.contains(library)) return {&kThreads, &kClocks, &kSockets, &kFiles, &kChance};
   if (library == "crypto" || library == "ledger") return {&kThreads, &kFiles};
   return {};

@@ -27,7 +27,7 @@ constexpr const char* kRebuildReason = "the world state is rebuilt from the bloc
 constexpr std::size_t kMaxUnshownSteps = 10'000;
 
 Committer::Committer(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder,
-                   std::string channel, CommitterConfig config, msp::ChannelConfigPtr relative)
+                     std::string channel, CommitterConfig config, msp::ChannelConfigPtr relative)
     : environment_(std::move(environment)),
       ledger_(ledger),
       folder_(folder),
@@ -191,7 +191,7 @@ void Committer::Validated(StateBuilder::Outcome outcome, base::SteadyTime since)
     metrics_.SetHeight(heights_.validated());
     const base::SteadyTime now = environment_.executor.Now();
     metrics_.Validated(validated, {.validating_and_writing = now - since, .writing = now - writes_since_},
-                    outcome.transactions);
+                       outcome.transactions);
     LogCommitted(outcome.blocks, writes_since_ - since, now - writes_since_);
     for (const std::string& line : outcome.idemix_problems) environment_.log.Warn("channel {}: {}", channel_, line);
     for (const std::string& line : outcome.policy_failures)
@@ -275,7 +275,7 @@ void Committer::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<c
 // Logs the line that Fabric's peers log for each block, because scripts and dashboards look for it. Each block gets an
 // equal share of its group's time. The time for storing it is 0, because the ledger did that earlier.
 void Committer::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration validation,
-                            base::Duration writing) const {
+                             base::Duration writing) const {
   static constexpr const char* kLine =
       "[{}] Committed block [{}] with {} transaction(s) in {}ms (state_validation={}ms "
       "block_and_pvtdata_commit=0ms state_commit={}ms) commitHash=[{}]";
@@ -421,11 +421,11 @@ void Committer::Measure() {
 
 CommitterStatus Committer::status() const {
   CommitterStatus status{.state = state_of_work_,
-                        .height = heights_.validated(),
-                        .time_left = {},
-                        .reason = reason_.empty() ? dispute_ : reason_,
-                        .disputed = !dispute_.empty(),
-                        .codes = codes_};
+                         .height = heights_.validated(),
+                         .time_left = {},
+                         .reason = reason_.empty() ? dispute_ : reason_,
+                         .disputed = !dispute_.empty(),
+                         .codes = codes_};
   if (status.state == CommitterState::kBuilding && heights_.validated() > behind_from_) {
     const auto per_block = (environment_.executor.Now() - behind_since_) / (heights_.validated() - behind_from_);
     status.time_left = per_block * (ledger_.height() - heights_.validated());

@@ -17,13 +17,13 @@
 
 #include "base/environment.h"
 #include "base/observers.h"
-#include "committer/config.h"
 #include "committer/committer_heights.h"
 #include "committer/committer_metrics.h"
-#include "committer/validated_blocks.h"
+#include "committer/config.h"
 #include "committer/read_ahead.h"
 #include "committer/state_builder.h"
 #include "committer/state_folder.h"
+#include "committer/validated_blocks.h"
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 
@@ -33,10 +33,10 @@ struct IndexProgress;
 class UndoLog;
 
 enum class CommitterState : std::uint8_t {
-  kBuilding,   // Validation is far behind the ledger, and is catching up.
-  kCurrent,    // Validation is up to date.
-  kFailing,    // The disk has failed, and the operation is being retried.
-  kStopped,    // The next block cannot be validated, so validation has stopped.
+  kBuilding,      // Validation is far behind the ledger, and is catching up.
+  kCurrent,       // Validation is up to date.
+  kFailing,       // The disk has failed, and the operation is being retried.
+  kStopped,       // The next block cannot be validated, so validation has stopped.
   kNotValidated,  // Nothing is validated: the ledger starts neither with the genesis block nor from a snapshot.
 };
 
@@ -75,7 +75,7 @@ class Committer {
   // `relative` is an optional configuration whose parsed MSPs are reused where the last validated configuration has the
   // same ones (see msp::ChannelConfig::Relatives).
   Committer(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder, std::string channel,
-           CommitterConfig config, msp::ChannelConfigPtr relative = nullptr);
+            CommitterConfig config, msp::ChannelConfigPtr relative = nullptr);
   ~Committer();
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
@@ -220,13 +220,13 @@ class Committer {
   std::uint64_t first_disputed_ = std::numeric_limits<std::uint64_t>::max();
   CodeCounts codes_;
   CommitterHeights heights_{ledger_.height()};
-  ValidatedChain chain_;                       // This has the configuration at the validated height.
+  ValidatedChain chain_;                    // This has the configuration at the validated height.
   std::shared_ptr<const OpenState> state_;  // null unless open
   std::shared_ptr<StateBuilder> builder_;   // used only by job_; null unless open
   std::unique_ptr<ReadAhead> read_ahead_;
   base::Handle job_;               // opens, validates, indexes or removes
   std::stop_source stop_;          // cancels opening
-  bool validating_ = false;           // job_ is writing to the state, for blocks, indexes or the limit
+  bool validating_ = false;        // job_ is writing to the state, for blocks, indexes or the limit
   base::SteadyTime writes_since_;  // when the last job finished validating and began to write
   std::size_t failures_ = 0;       // consecutive failures
   base::Handle retry_;

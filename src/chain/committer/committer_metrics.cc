@@ -31,7 +31,7 @@ CommitterMetrics::~CommitterMetrics() {
 }
 
 void CommitterMetrics::Validated(std::size_t blocks, const Durations& durations,
-                             const std::map<TransactionKind, std::uint64_t>& transactions) {
+                                 const std::map<TransactionKind, std::uint64_t>& transactions) {
   for (std::size_t i = 0; i < blocks; ++i) {
     duration_.Observe(durations.validating_and_writing / blocks);
     writing_duration_.Observe(durations.writing / blocks);

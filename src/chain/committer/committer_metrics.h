@@ -27,10 +27,10 @@ class CommitterMetrics {
   };
   // `blocks` were validated together and took so long.
   void Validated(std::size_t blocks, const Durations& durations,
-              const std::map<TransactionKind, std::uint64_t>& transactions);
+                 const std::map<TransactionKind, std::uint64_t>& transactions);
   // This overload counts no time for writing.
   void Validated(std::size_t blocks, base::Duration duration,
-              const std::map<TransactionKind, std::uint64_t>& transactions) {
+                 const std::map<TransactionKind, std::uint64_t>& transactions) {
     Validated(blocks, Durations{.validating_and_writing = duration, .writing = {}}, transactions);
   }
 

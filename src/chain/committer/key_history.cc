@@ -16,7 +16,7 @@ using validation::KeyChange;
 using validation::KeyHistory;
 
 Result<std::vector<KeyChange>> StateView::ReadChanges(base::ByteView chaincode, base::ByteView key,
-                                                        std::span<const state::Version> versions) const {
+                                                      std::span<const state::Version> versions) const {
   std::vector<KeyChange> changes;
   base::Bytes block;
   std::optional<ledger::BlockView> view;  // borrows from the block
@@ -35,7 +35,7 @@ Result<std::vector<KeyChange>> StateView::ReadChanges(base::ByteView chaincode, 
 
 // It reads single transactions. Where that fails, the whole blocks give the answer or the more precise error.
 Result<std::vector<KeyChange>> ValidatedBlocks::ReadChanges(base::ByteView chaincode, base::ByteView key,
-                                                         std::span<const state::Version> versions) const {
+                                                            std::span<const state::Version> versions) const {
   std::vector<KeyChange> changes;
   for (const state::Version& version : versions) {
     if (!is_open() || version.block >= height_) break;
@@ -49,8 +49,8 @@ Result<std::vector<KeyChange>> ValidatedBlocks::ReadChanges(base::ByteView chain
 
 // It reads one block at a time, so that no block is read beyond the limit.
 Result<std::vector<KeyChange>> StateView::ReadChanges(base::ByteView chaincode, base::ByteView key,
-                                                        std::span<const state::Version> versions,
-                                                        std::size_t max_bytes) const {
+                                                      std::span<const state::Version> versions,
+                                                      std::size_t max_bytes) const {
   std::vector<KeyChange> changes;
   std::size_t bytes = 0;
   while (!versions.empty() && bytes <= max_bytes) {

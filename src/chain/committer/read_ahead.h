@@ -42,8 +42,9 @@ class ReadAhead {
 
   // Reads from block `next` on. `configuration` is the one in force at that block; null before block 0. The
   // signatures of blocks below `trusted_height` are not checked.
-  ReadAhead(base::Environment environment, ledger::BlockReader blocks, const CommitterConfig& config, std::uint64_t next,
-            msp::ChannelConfigPtr configuration, Observers observers, std::uint64_t trusted_height = 0);
+  ReadAhead(base::Environment environment, ledger::BlockReader blocks, const CommitterConfig& config,
+            std::uint64_t next, msp::ChannelConfigPtr configuration, Observers observers,
+            std::uint64_t trusted_height = 0);
 
   // The ledger has the blocks below `end`.
   void SetEnd(std::uint64_t end);
@@ -53,8 +54,8 @@ class ReadAhead {
   // Saves a job if the only block was just offered and has one part: Take gives it at once, with NextBlock::prepare.
   // Call it between Offer and SetEnd, if no block is being validated.
   void LeaveToValidation();
-  // The next blocks below `end` that are ready, as many as are validated together. Behind a configuration block nothing is
-  // given before SetConfiguration.
+  // The next blocks below `end` that are ready, as many as are validated together. Behind a configuration block nothing
+  // is given before SetConfiguration.
   std::vector<NextBlock> Take(std::uint64_t end = UINT64_MAX);
   // Sets the configuration that is in force for the following blocks.
   void SetConfiguration(msp::ChannelConfigPtr configuration);

@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "base/result.h"
-#include "crypto/hash.h"
 #include "committer/snapshot_source.h"
+#include "crypto/hash.h"
 #include "ledger/block_store.h"
 
 namespace grapevine::committer {

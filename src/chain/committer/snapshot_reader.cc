@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "crypto/hash.h"
 #include "committer/snapshot_files.h"
+#include "crypto/hash.h"
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
 #include "wire/field_reader.h"

@@ -1,4 +1,5 @@
-// Makes snapshots of channels: the same files, byte for byte, as every validating peer of the channel at the same height.
+// Makes snapshots of channels: the same files, byte for byte, as every validating peer of the channel at the same
+// height.
 #pragma once
 
 #include <stop_token>
@@ -7,9 +8,9 @@
 
 #include "base/files.h"
 #include "base/result.h"
-#include "committer/validated_blocks.h"
 #include "committer/snapshot_files.h"
 #include "committer/snapshot_info.h"
+#include "committer/validated_blocks.h"
 
 namespace grapevine::committer {
 

@@ -5,13 +5,13 @@
 
 #include "base/files.h"
 #include "base/result.h"
-#include "common/common.pb.h"
 #include "committer/collection_changes.h"
 #include "committer/index_writer.h"
 #include "committer/rebuild_check.h"
 #include "committer/snapshot_import.h"
 #include "committer/snapshot_reader.h"
 #include "committer/trusted_blocks.h"
+#include "common/common.pb.h"
 #include "ledger/block.h"
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
@@ -168,9 +168,9 @@ Result<void> CheckBeginning(std::uint64_t last_block, const state::StateStore& s
 
 // What the state that ends with `savepoint` knows of its chain.
 Result<ValidatedChain> FindChain(const state::Savepoint& savepoint, const state::StateStore& store,
-                              const ledger::BlockReader& blocks, std::uint64_t ledger_height,
-                              const std::optional<SnapshotInfo>& beginning, const std::string& channel,
-                              const msp::ChannelConfigPtr& relative) {
+                                 const ledger::BlockReader& blocks, std::uint64_t ledger_height,
+                                 const std::optional<SnapshotInfo>& beginning, const std::string& channel,
+                                 const msp::ChannelConfigPtr& relative) {
   if (savepoint.block >= ledger_height) {
     return Fail(ErrorCode::kCorrupt, "it has block {}, which the ledger does not have", savepoint.block);
   }
@@ -257,8 +257,9 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
       blocks_(blocks),
       written_(state_->store),
       pending_(written_),
-      validator_(pending_, database, [this](base::ByteView id, std::uint64_t height) { return HasTransaction(id, height); },
-             {.height = chain.height, .commit_hash = std::move(commit_hash), .config = chain.config}),
+      validator_(pending_, database,
+                 [this](base::ByteView id, std::uint64_t height) { return HasTransaction(id, height); },
+                 {.height = chain.height, .commit_hash = std::move(commit_hash), .config = chain.config}),
       chain_(std::move(chain)),
       trusted_height_(trusted_height),
       has_indexes_(database == state::StateDatabase::kCouchDb) {
@@ -296,7 +297,7 @@ std::shared_ptr<const OpenState> StateBuilder::Freeze() const {
 }
 
 StateBuilder::Outcome StateBuilder::Validate(std::vector<NextBlock> blocks, base::Task validated_all,
-                                          std::uint64_t steps_from) {
+                                             std::uint64_t steps_from) {
   Outcome outcome{.chain = chain_, .transactions = {}, .error = {}};
   std::vector<state::BlockChanges> changes;
   for (const NextBlock& block : blocks) {

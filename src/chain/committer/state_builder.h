@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "committer/validated_blocks.h"
 #include "committer/read_ahead.h"
 #include "committer/state_folder.h"
 #include "committer/transaction_id_filter.h"
+#include "committer/validated_blocks.h"
 #include "ledger/block_store.h"
 #include "state/memory_state.h"
 #include "state/remembered_state.h"
@@ -69,8 +69,8 @@ class StateBuilder {
   struct Outcome {
     ValidatedChain chain;
     std::map<TransactionKind, std::uint64_t> transactions;
-    // The reason why the next block is not validated. kInvalid: no peer can validate it; kCorrupt as for Open; after others
-    // the builder is of no use any more, and a new one goes on.
+    // The reason why the next block is not validated. kInvalid: no peer can validate it; kCorrupt as for Open; after
+    // others the builder is of no use any more, and a new one goes on.
     std::optional<base::Error> error;
     std::vector<CommittedBlock> blocks{};        // that have become durable
     std::vector<FrozenChain> steps{};            // The last one is at `chain`.

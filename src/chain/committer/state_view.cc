@@ -17,7 +17,7 @@ HashedKey ToHashedKey(base::ByteView key_hash, const state::StoredValue& value) 
 }  // namespace
 
 base::Result<ledger::BlockRun> StateView::ReadRun(std::uint64_t first, std::uint64_t last,
-                                                    std::size_t max_bytes) const {
+                                                  std::size_t max_bytes) const {
   return ledger::ReadRunSingly(first, last, max_bytes, [this](std::uint64_t number) { return Read(number); });
 }
 
@@ -40,14 +40,14 @@ base::Result<base::Bytes> StateView::ReadEnvelope(const ledger::TransactionLocat
 }
 
 base::Result<std::optional<HashedKey>> StateView::KeyOf(base::ByteView chaincode, base::ByteView collection,
-                                                          base::ByteView key_hash) const {
+                                                        base::ByteView key_hash) const {
   GRAPEVINE_ASSIGN(const auto& value, Get(state::HashedNamespace(chaincode, collection), key_hash));
   if (!value) return std::nullopt;
   return ToHashedKey(key_hash, *value);
 }
 
 base::Result<std::vector<HashedKey>> StateView::KeysOf(base::ByteView chaincode, base::ByteView collection,
-                                                         const std::string& after, std::size_t max) const {
+                                                       const std::string& after, std::size_t max) const {
   std::vector<HashedKey> keys;
   const auto scanned = Scan(state::HashedNamespace(chaincode, collection), after.empty() ? after : after + '\0', {},
                             [&](base::ByteView key, const state::StoredValue& value) {

@@ -87,7 +87,8 @@ Result<Bytes> ValidatedBlocks::Read(std::uint64_t number) const {
   return block ? Fill(*block) : block;
 }
 
-Result<ledger::BlockRun> ValidatedBlocks::ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
+Result<ledger::BlockRun> ValidatedBlocks::ReadRun(std::uint64_t first, std::uint64_t last,
+                                                  std::size_t max_bytes) const {
   if (first >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", first);
   auto run = blocks_.ReadRun(first, std::min(last, height_ - 1), max_bytes);
   if (!run) return run;
@@ -178,8 +179,9 @@ Result<bool> ValidatedBlocks::MayHaveMetadata(base::ByteView name_space) const {
   return state_ == nullptr ? NotOpen() : state_->store.MayHaveMetadata(name_space);
 }
 
-Result<void> ValidatedBlocks::Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
-                                const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const {
+Result<void> ValidatedBlocks::Scan(
+    base::ByteView name_space, base::ByteView start, base::ByteView end,
+    const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const {
   return state_ == nullptr ? NotOpen() : state_->store.Scan(name_space, start, end, visit);
 }
 
@@ -188,7 +190,7 @@ Result<std::vector<state::ExpiringKey>> ValidatedBlocks::ExpiringAt(std::uint64_
 }
 
 Result<std::vector<state::Version>> ValidatedBlocks::VersionsOf(base::ByteView chaincode, base::ByteView key,
-                                                             std::size_t max) const {
+                                                                std::size_t max) const {
   if (state_ == nullptr) return NotOpen();
   std::vector<state::Version> versions;
   const auto scanned = state_->store.HistoryOf(chaincode, key, [&](const state::Version& version) {
@@ -205,7 +207,8 @@ Result<std::string> ValidatedBlocks::CollectionsFor(base::ByteView chaincode, st
   return CollectionHistory(*this).PackageBefore(chaincode, block);
 }
 
-Result<std::vector<Bytes>> ValidatedBlocks::ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
+Result<std::vector<Bytes>> ValidatedBlocks::ReadAny(std::uint64_t first, std::uint64_t last,
+                                                    std::size_t max_bytes) const {
   return ledger::ReadSerialized(blocks_, first, last, max_bytes, [this](ledger::BlockView& block) {
     // A state that cannot be read at the moment is no reason to withhold a block.
     return Serialize(block, ReadVerdict(block.header.number).value_or(state::BlockVerdict()));

@@ -1,7 +1,8 @@
 // Blocks of a ledger with what this node knows about their transactions.
 //
-// Orderers leave two slots of a block's metadata to the peer that validates it: slot 2 gets one code for each transaction,
-// slot 4 the commit hash. What the block files have there may be another peer's claim, so it is never shown.
+// Orderers leave two slots of a block's metadata to the peer that validates it: slot 2 gets one code for each
+// transaction, slot 4 the commit hash. What the block files have there may be another peer's claim, so it is never
+// shown.
 #pragma once
 
 #include <atomic>
@@ -16,9 +17,9 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
-#include "committer/state_view.h"
 #include "committer/snapshot_info.h"
 #include "committer/snapshot_source.h"
+#include "committer/state_view.h"
 #include "ledger/block_store.h"
 #include "state/state_store.h"
 
@@ -46,7 +47,8 @@ struct OpenState {
   std::unique_ptr<base::KeyValueIndex> index;
   state::StateStore store;
   std::optional<SnapshotInfo> beginning{};  // the snapshot with which the state began; nothing: there is none
-  // No validated block from this one on touches or defines a collection. The state's builder raises it before it writes.
+  // No validated block from this one on touches or defines a collection. The state's builder raises it before it
+  // writes.
   std::atomic<std::uint64_t> public_from = UINT64_MAX;
   // Most states have no transaction ids from a snapshot, and are not searched for them. The state's builder sets this
   // before it shares the state.
@@ -59,7 +61,7 @@ class ValidatedBlocks : public StateView {
  public:
   // `state` knows the blocks below `height`; null if it is not open. `first_block` is that of the ledger.
   ValidatedBlocks(ledger::BlockReader blocks, std::shared_ptr<const OpenState> state, std::uint64_t height,
-               std::uint64_t first_block = 0)
+                  std::uint64_t first_block = 0)
       : blocks_(std::move(blocks)), state_(std::move(state)), height_(height), first_block_(first_block) {}
 
   bool is_open() const override { return state_ != nullptr; }

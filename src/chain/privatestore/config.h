@@ -69,7 +69,7 @@ struct PrivateDataLimits {
   std::size_t first_request_sets = 16;                            // asked of a peer that has not answered yet
   std::size_t max_request_sets = 1000;                            // asked of one that answers quickly
   std::size_t good_answer_bytes = 16UL << 20;                     // after a larger answer a peer is asked for less
-  std::size_t max_unchecked_bytes = 256UL << 20;                   // answers not checked yet; beyond it no peer is asked
+  std::size_t max_unchecked_bytes = 256UL << 20;                  // answers not checked yet; beyond it no peer is asked
   std::size_t max_variants = 100;                                 // per set in one answer; the first ones are looked at
   base::Duration request_timeout = std::chrono::seconds(1);       // of silence; then others are asked
   base::Duration late_answer_timeout = std::chrono::seconds(10);  // after that, then nothing more is expected

@@ -27,7 +27,7 @@ Result<std::uint8_t> CheckAgainstState(const ReadWriteSet& set, const StateReade
 }
 
 Result<void> ValidateTransaction(const CheckedBlock& block, const Version& version, const StateReader& state,
-                              StateDatabase database, BlockChanges& changes) {
+                                 StateDatabase database, BlockChanges& changes) {
   const CheckedTransaction& transaction = block.transactions[version.transaction];
   auto& code = changes.codes[version.transaction];
   const bool is_configuration = transaction.results == nullptr;

@@ -77,12 +77,12 @@ struct ChainValidator::Step {
   const PreparedBlock& prepared;
   std::vector<Code> codes;
   EndorsementValidator endorsements;
-  LegacyValidator legacy;                 // used below capability V2_0
+  LegacyValidator legacy;             // used below capability V2_0
   msp::ChannelConfigPtr next_config;  // set if the block changes the configuration
 };
 
-ChainValidator::ChainValidator(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
-                       ChainPosition position)
+ChainValidator::ChainValidator(const state::StateReader& state, state::StateDatabase database,
+                               FindTransactionId find_id, ChainPosition position)
     : state_(state), database_(database), find_id_(std::move(find_id)), position_(std::move(position)) {
   if (position_.config != nullptr) Use(position_.config);
 }
@@ -135,7 +135,7 @@ Result<state::BlockChanges> ChainValidator::Validate(const PreparedBlock& prepar
 }
 
 Result<std::vector<PolicyFailure>> ChainValidator::FindPolicyFailures(const PreparedBlock& block,
-                                                                  std::span<const std::size_t> transactions) {
+                                                                      std::span<const std::size_t> transactions) {
   Step step(block, rules_, state_, *definitions_, *policies_);
   for (const std::size_t index : transactions) {
     GRAPEVINE_TRY(ValidateTransaction(step, index));

@@ -1,5 +1,5 @@
-// ChainValidator is the transaction validator of one channel. For each block in order, it computes what every Fabric peer
-// must compute: the validation codes, the changes to the world state, and the commit hash
+// ChainValidator is the transaction validator of one channel. For each block in order, it computes what every Fabric
+// peer must compute: the validation codes, the changes to the world state, and the commit hash
 // (docs/protocol/validation.md).
 //
 // It is synchronous and writes nothing; the caller stores the results.
@@ -47,7 +47,7 @@ base::Result<msp::ChannelConfigPtr> ConfigurationIn(const state::StateReader& st
 class ChainValidator {
  public:
   ChainValidator(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
-             ChainPosition position);
+                 ChainPosition position);
 
   // Validates the next block, whose header and orderer signatures the caller has verified. The transaction of block 0
   // is valid without checks. After an error the position is unchanged.
@@ -60,8 +60,8 @@ class ChainValidator {
   // configuration has changed since.
   base::Result<state::BlockChanges> Validate(const PreparedBlock& block);
   // Applies the next block with the validation codes in its metadata, which the caller trusts, as Fabric does when it
-  // rebuilds its databases. A block without codes is validated. The errors are those of Validate; kInvalid also says that
-  // the block has another commit hash than its transactions give.
+  // rebuilds its databases. A block without codes is validated. The errors are those of Validate; kInvalid also says
+  // that the block has another commit hash than its transactions give.
   base::Result<state::BlockChanges> Replay(const ParsedBlock& block);
 
   // Checks only the endorsements of some transactions of the next block, given in ascending order, and returns their

@@ -37,7 +37,7 @@ struct EndorsementValidator::Question {
 };
 
 EndorsementValidator::EndorsementValidator(const PreparedBlock& block, Rules rules, const state::StateReader& state,
-                                   PolicyResolver& policies)
+                                           PolicyResolver& policies)
     : block_(block),
       rules_(rules),
       state_(state),
@@ -69,7 +69,7 @@ void EndorsementValidator::NoteMetadataWrites(std::size_t transaction) {
 }
 
 Result<bool> EndorsementValidator::MayWrite(std::size_t transaction, ByteView name_space,
-                                        const ChaincodeDefinition& definition, const msp::PolicyPtr& policy) {
+                                            const ChaincodeDefinition& definition, const msp::PolicyPtr& policy) {
   if (first_without_action_ < transaction) {
     return Fail(ErrorCode::kInvalid, "it follows transaction {}, which has no action", first_without_action_);
   }

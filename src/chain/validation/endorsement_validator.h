@@ -24,7 +24,8 @@ namespace grapevine::validation {
 // Validates one block. The block and the other arguments must outlive it. One thread.
 class EndorsementValidator {
  public:
-  EndorsementValidator(const PreparedBlock& block, Rules rules, const state::StateReader& state, PolicyResolver& policies);
+  EndorsementValidator(const PreparedBlock& block, Rules rules, const state::StateReader& state,
+                       PolicyResolver& policies);
 
   // Whether the transaction may write what it writes in a namespace whose chaincode has this policy. Transactions in
   // ascending order: a key's policy depends on earlier transactions. kInvalid: the protocol does not define the answer.

@@ -80,7 +80,7 @@ std::optional<Invocation> ReadInvocation(ByteView proposal, bool has_private_dat
 class DeploymentValidator {
  public:
   DeploymentValidator(const Transaction& transaction, const TransactionSigners& signers, DeploymentRules rules,
-                  const state::StateReader& state, PolicyResolver& policies)
+                      const state::StateReader& state, PolicyResolver& policies)
       : transaction_(transaction), signers_(signers), rules_(rules), state_(state), policies_(policies) {}
 
   Result<bool> Validate(const Invocation& invocation) {
@@ -188,8 +188,8 @@ class DeploymentValidator {
 }  // namespace
 
 Result<LegacyDeployment> ValidateDeployment(const Transaction& transaction, const TransactionSigners& signers,
-                                         DeploymentRules rules, const state::StateReader& state,
-                                         PolicyResolver& policies) {
+                                            DeploymentRules rules, const state::StateReader& state,
+                                            PolicyResolver& policies) {
   const auto invocation = ReadInvocation(transaction.proposal, rules.has_private_data);
   if (!invocation) return LegacyDeployment{};
   GRAPEVINE_ASSIGN(const auto& allowed,

@@ -25,7 +25,7 @@ struct DeploymentRules {
 
 // `state` is that before the block. Errors are those of reading; kInvalid: the protocol does not define the outcome.
 base::Result<LegacyDeployment> ValidateDeployment(const Transaction& transaction, const TransactionSigners& signers,
-                                               DeploymentRules rules, const state::StateReader& state,
-                                               PolicyResolver& policies);
+                                                  DeploymentRules rules, const state::StateReader& state,
+                                                  PolicyResolver& policies);
 
 }  // namespace grapevine::validation

@@ -19,8 +19,9 @@ bool IsWritableByApplications(ByteView name) { return !IsSystemChaincode(name) |
 
 }  // namespace
 
-LegacyValidator::LegacyValidator(const PreparedBlock& block, const state::StateReader& state, ChaincodeDefinitions& definitions,
-                         PolicyResolver& policies, EndorsementValidator& endorsements)
+LegacyValidator::LegacyValidator(const PreparedBlock& block, const state::StateReader& state,
+                                 ChaincodeDefinitions& definitions, PolicyResolver& policies,
+                                 EndorsementValidator& endorsements)
     : block_(block),
       rules_(RulesOf(*block.config)),
       has_private_data_(rules_ >= Rules::kV1_2 ||
@@ -82,7 +83,7 @@ Result<Code> LegacyValidator::ValidateSystemChaincode(std::size_t transaction, B
   if (!may_write) return Code::kEndorsementPolicyFailure;
   if (chaincode != kLegacyNamespace) return Code::kValid;
   auto deployment = ValidateDeployment(block_.block.transactions[transaction], block_.signers[transaction],
-                                    {rules_, has_private_data_}, state_, policies_);
+                                       {rules_, has_private_data_}, state_, policies_);
   if (!deployment) return std::unexpected(deployment.error());
   if (!deployment->allowed) return Code::kEndorsementPolicyFailure;
   if (!deployment->upgraded.empty()) upgrades_[std::move(deployment->upgraded)].push_back(transaction);

@@ -21,13 +21,14 @@ namespace grapevine::validation {
 class LegacyValidator {
  public:
   LegacyValidator(const PreparedBlock& block, const state::StateReader& state, ChaincodeDefinitions& definitions,
-              PolicyResolver& policies, EndorsementValidator& endorsements);
+                  PolicyResolver& policies, EndorsementValidator& endorsements);
 
   // Validates a transaction whose form, creator and id are good. Call it in ascending order. Errors are those of
   // EndorsementValidator.
   base::Result<Code> Validate(std::size_t transaction);
 
-  // Call this once all are validated: a block that upgrades a chaincode allows neither a second upgrade nor invocations.
+  // Call this once all are validated: a block that upgrades a chaincode allows neither a second upgrade nor
+  // invocations.
   void MarkUpgradeConflicts(std::vector<Code>& codes) const;
 
  private:

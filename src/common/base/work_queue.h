@@ -12,15 +12,14 @@
 
 namespace grapevine::base {
 
-// Every kind of work belongs to a lane: own signatures; verification of messages and identities; blocks; validating them;
-// disk; names; TLS handshakes; queries; erasure.
-// A lane in which nothing runs may always begin a job, whatever the others do: no hanging disk, silent name server or
-// long queue delays another lane. Beyond that the first three, which need processors, share `cores` jobs. Validating takes
-// no room from them: its threads give way to the others, unless many blocks wait (WorkKind). It has one job more than
-// `cores`, since one of them writes what came out and waits for the disk. Handshakes have `cores` jobs of their own, on
-// threads that give way too. Within a lane jobs begin in the order of Add; of several lanes that may go on it is the
-// turn of the job that was added first.
-// Owns the jobs that wait. Not synchronised.
+// Every kind of work belongs to a lane: own signatures; verification of messages and identities; blocks; validating
+// them; disk; names; TLS handshakes; queries; erasure. A lane in which nothing runs may always begin a job, whatever
+// the others do: no hanging disk, silent name server or long queue delays another lane. Beyond that the first three,
+// which need processors, share `cores` jobs. Validating takes no room from them: its threads give way to the others,
+// unless many blocks wait (WorkKind). It has one job more than `cores`, since one of them writes what came out and
+// waits for the disk. Handshakes have `cores` jobs of their own, on threads that give way too. Within a lane jobs begin
+// in the order of Add; of several lanes that may go on it is the turn of the job that was added first. Owns the jobs
+// that wait. Not synchronised.
 class WorkQueue {
  public:
   struct Job {

@@ -21,7 +21,7 @@ enum class WorkKind {
   kBlock,      // blocks and what is in them: may take long
   kDisk,       // reading and writing
   kResolve,    // names: may take for ever
-  kValidate,      // what blocks mean: others wait for the blocks, but hardly for this
+  kValidate,   // what blocks mean: others wait for the blocks, but hardly for this
   kCatchUp,    // kValidate's work while many blocks wait for it, and applications with them
   kHandshake,  // a step of a TLS handshake: any client can cause one, and open connections do not wait for it
   kQuery,      // reading for chaincodes and clients: blocks are written and validated without waiting for it

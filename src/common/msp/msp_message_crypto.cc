@@ -131,7 +131,7 @@ struct MspMessageCrypto::State {
   // Verifies a signature by an identity of the channel: `decide(config, signer, verified)` says what that means.
   template <typename Decide>
   base::Handle ValidateSigner(const std::string& channel, const base::Bytes& identity, base::Bytes signature,
-                           base::Bytes message, Done<void> done, Decide decide);
+                              base::Bytes message, Done<void> done, Decide decide);
 
   // Verifies a block under the configuration of now: `decide(config, signers)` runs on a worker. Signers of blocks that
   // hold are remembered.
@@ -283,23 +283,24 @@ base::Handle MspMessageCrypto::OrganizationOf(base::Bytes identity, Done<std::st
 base::Handle MspMessageCrypto::Verify(base::Bytes identity, base::Bytes signature, base::Bytes message,
                                       Done<void> done) {
   const auto operation = std::make_shared<Done<void>>(std::move(done));
-  state_->Validate(identity, [state = state_.get(), operation, msps = state_->deserializers,
-                           signature = std::move(signature), message = std::move(message)](const VerdictPtr& verdict) {
-    if (!verdict->identity) return state->Finish<void>(operation, std::unexpected(verdict->identity.error()));
-    state->CheckSignature(*verdict->identity, signature, message,
-                          [state, operation, msps, verdict](const Result<void>& verified) {
-                            if (verdict->channel.empty()) return state->Finish<void>(operation, verified);
-                            const ChannelConfig& channel = *msps->channels.at(verdict->channel);
-                            state->Finish<void>(operation, EvaluateReaders(channel, *verdict->identity, verified));
-                          });
-  });
+  state_->Validate(
+      identity, [state = state_.get(), operation, msps = state_->deserializers, signature = std::move(signature),
+                 message = std::move(message)](const VerdictPtr& verdict) {
+        if (!verdict->identity) return state->Finish<void>(operation, std::unexpected(verdict->identity.error()));
+        state->CheckSignature(*verdict->identity, signature, message,
+                              [state, operation, msps, verdict](const Result<void>& verified) {
+                                if (verdict->channel.empty()) return state->Finish<void>(operation, verified);
+                                const ChannelConfig& channel = *msps->channels.at(verdict->channel);
+                                state->Finish<void>(operation, EvaluateReaders(channel, *verdict->identity, verified));
+                              });
+      });
   return CancelOf(operation);
 }
 
 template <typename Decide>
 base::Handle MspMessageCrypto::State::ValidateSigner(const std::string& channel, const base::Bytes& identity,
-                                                  base::Bytes signature, base::Bytes message, Done<void> done,
-                                                  Decide decide) {
+                                                     base::Bytes signature, base::Bytes message, Done<void> done,
+                                                     Decide decide) {
   const auto operation = std::make_shared<Done<void>>(std::move(done));
   const auto joined = deserializers->channels.find(channel);
   if (identity.empty()) {
@@ -325,9 +326,11 @@ base::Handle MspMessageCrypto::State::ValidateSigner(const std::string& channel,
 
 base::Handle MspMessageCrypto::VerifyByChannel(std::string channel, base::Bytes identity, base::Bytes signature,
                                                base::Bytes message, Done<void> done) {
-  return state_->ValidateSigner(channel, identity, std::move(signature), std::move(message), std::move(done),
-                             [](const ChannelConfigPtr& config, const IdentityPtr& signer,
-                                const Result<void>& verified) { return EvaluateReaders(*config, signer, verified); });
+  return state_->ValidateSigner(
+      channel, identity, std::move(signature), std::move(message), std::move(done),
+      [](const ChannelConfigPtr& config, const IdentityPtr& signer, const Result<void>& verified) {
+        return EvaluateReaders(*config, signer, verified);
+      });
 }
 
 base::Handle MspMessageCrypto::VerifyByPolicy(std::string channel, base::Bytes policy, base::Bytes identity,
@@ -366,7 +369,8 @@ base::Handle MspMessageCrypto::State::ValidateBlock(const std::string& channel, 
         auto verdict = decide(*config, signers);
         return std::pair(std::move(verdict), std::move(signers));
       },
-      [known = block_signers, channel, done = std::move(done)](std::pair<Result<void>, BlockSigners> validated) mutable {
+      [known = block_signers, channel,
+       done = std::move(done)](std::pair<Result<void>, BlockSigners> validated) mutable {
         if (validated.first) (*known)[channel] = std::move(validated.second);
         done(std::move(validated.first));
       });
@@ -374,17 +378,17 @@ base::Handle MspMessageCrypto::State::ValidateBlock(const std::string& channel, 
 
 base::Handle MspMessageCrypto::VerifyBlock(std::string channel, std::uint64_t number, Block block, Done<void> done) {
   return state_->ValidateBlock(channel, std::move(done),
-                            [number, block = std::move(block)](const ChannelConfig& config, BlockSigners& signers) {
-                              if (!block.view()) return Result<void>(std::unexpected(block.view().error()));
-                              return msp::VerifyBlock(config, number, *block.view(), block.DataHash(), signers);
-                            });
+                               [number, block = std::move(block)](const ChannelConfig& config, BlockSigners& signers) {
+                                 if (!block.view()) return Result<void>(std::unexpected(block.view().error()));
+                                 return msp::VerifyBlock(config, number, *block.view(), block.DataHash(), signers);
+                               });
 }
 
 base::Handle MspMessageCrypto::VerifyBlockAttestation(std::string channel, base::Bytes block, Done<void> done) {
   return state_->ValidateBlock(channel, std::move(done),
-                            [block = std::move(block)](const ChannelConfig& config, BlockSigners& signers) {
-                              return msp::VerifyBlockAttestation(config, block, signers);
-                            });
+                               [block = std::move(block)](const ChannelConfig& config, BlockSigners& signers) {
+                                 return msp::VerifyBlockAttestation(config, block, signers);
+                               });
 }
 
 }  // namespace grapevine::msp

@@ -16,12 +16,12 @@
 #include "chaincode/chaincodes.h"
 #include "chaincode/config.h"
 #include "chaincode/installed_packages.h"
+#include "committer/channel_view.h"
 #include "endorsement/collections.h"
 #include "endorsement/package_indexes.h"
 #include "endorsement/private_set_sink.h"
 #include "endorsement/purpose.h"
 #include "endorsement/system_chaincode.h"
-#include "committer/channel_view.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"
@@ -72,9 +72,9 @@ struct EndorserParts {
 
 // The components of an endorser that runs only system chaincodes.
 struct QueryParts {
-  msp::MspPtr msp;                   // the peer's local MSP
-  base::Bytes identity;              // the peer's serialised identity
-  msp::MessageCrypto& crypto;        // signs; borrowed
+  msp::MspPtr msp;                    // the peer's local MSP
+  base::Bytes identity;               // the peer's serialised identity
+  msp::MessageCrypto& crypto;         // signs; borrowed
   committer::ChannelViews& channels;  // borrowed
 };
 

@@ -129,11 +129,11 @@ class ProposalRun {
   std::uint64_t own_collections_height_ = 0;
   std::uint64_t any_collections_height_ = 0;
 
-  std::string channel_;                      // the channel that it names
+  std::string channel_;                     // the channel that it names
   committer::ChannelView* view_ = nullptr;  // that channel; null if it is not served
-  ChannelCaches* caches_ = nullptr;          // null in the same case
-  msp::ChannelConfigPtr config_;             // that channel's configuration
-  msp::IdentityPtr known_;                   // the creator, if its earlier proposals were valid
+  ChannelCaches* caches_ = nullptr;         // null in the same case
+  msp::ChannelConfigPtr config_;            // that channel's configuration
+  msp::IdentityPtr known_;                  // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;
   std::shared_ptr<Scope> scope_;  // null without a simulation
   std::uint64_t height_ = 0;      // the height at which it is simulated

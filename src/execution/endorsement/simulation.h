@@ -15,8 +15,8 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "endorsement/read_write_set_builder.h"
 #include "committer/state_view.h"
+#include "endorsement/read_write_set_builder.h"
 #include "peer/interest.pb.h"
 #include "state/state_reader.h"
 

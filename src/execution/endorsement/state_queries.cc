@@ -8,8 +8,8 @@
 
 #include "base/error_cause.h"
 #include "chaincode/definition.h"
-#include "endorsement/refused_query.h"
 #include "committer/private_cursor.h"
+#include "endorsement/refused_query.h"
 #include "ledger/varint.h"
 #include "query/find.h"
 #include "query/value.h"
@@ -150,8 +150,8 @@ class PublicRange final : public RowSource {
 
 class PrivateRange final : public RowSource {
  public:
-  PrivateRange(const committer::StateView& state, StateDatabase database, std::string chaincode,
-               std::string collection, std::string start, std::string end, std::size_t max)
+  PrivateRange(const committer::StateView& state, StateDatabase database, std::string chaincode, std::string collection,
+               std::string start, std::string end, std::size_t max)
       : state_(state),
         database_(database),
         chaincode_(std::move(chaincode)),

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "base/read_attempt.h"
+#include "committer/validated_blocks.h"
 #include "crypto/hash.h"
 #include "endorsement/disabled_calls.h"
 #include "endorsement/key_metadata.h"
 #include "endorsement/rich_query.h"
-#include "committer/validated_blocks.h"
 #include "ledger/varint.h"
 #include "state/couch_rules.h"
 #include "validation/prepared_block.h"

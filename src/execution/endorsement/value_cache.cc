@@ -61,8 +61,8 @@ Result<std::string> CachedForms::Read(const committer::StateView& state, ByteVie
 }
 
 // The public key has not been read since it got its version. Its history tells what has happened meanwhile.
-Result<bool> CachedForms::IsAsWritten(const committer::StateView& state, ByteView key,
-                                      const state::StoredValue& stored, const std::optional<CachedKey>& cached) {
+Result<bool> CachedForms::IsAsWritten(const committer::StateView& state, ByteView key, const state::StoredValue& stored,
+                                      const std::optional<CachedKey>& cached) {
   GRAPEVINE_TRY(LookForPolicy(state));
   if (!cached && !policies_.since) return false;
   GRAPEVINE_ASSIGN(const auto& writes, state.VersionsOf(chaincode_, key, kMaxWritesLookedAt));

@@ -9,8 +9,8 @@
 #include "base/handle.h"
 #include "channel/config.h"
 #include "comm/received_message.h"
-#include "spreading/intake.h"
 #include "msp/block.h"
+#include "spreading/intake.h"
 #include "wire/pki_id.h"
 
 namespace grapevine::channel {
@@ -21,7 +21,7 @@ struct BlockCandidate {
   wire::PkiId sender{};                 // the first one
   comm::ReceivedMessagePtr received{};  // the data message, pushed or carried by an update
   bool pushed = false;                  // false: it came by pull, and nobody has pushed it yet
-  spreading::Ticket ticket{};              // the ticket of the message that brought it
+  spreading::Ticket ticket{};           // the ticket of the message that brought it
   base::Handle verification{};
 };
 

@@ -8,8 +8,8 @@
 #include "channel/mixed_push.h"
 #include "channel/refusal.h"
 #include "channel/site_relay.h"
-#include "spreading/select_peers.h"
 #include "msp/block.h"
+#include "spreading/select_peers.h"
 #include "wire/message.h"
 
 namespace grapevine::channel {
@@ -32,9 +32,9 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
       candidates_(config),
       transfers_(
           std::make_shared<spreading::TransferWatch>(environment_.executor, parts.comm,
-                                                  [this, alive = watched_.Watch()](const comm::Arrival& arrival) {
-                                                    return !alive.expired() && IsAwaited(arrival);
-                                                  })),
+                                                     [this, alive = watched_.Watch()](const comm::Arrival& arrival) {
+                                                       return !alive.expired() && IsAwaited(arrival);
+                                                     })),
       pull_(environment_, parts.comm, parts.rounds, *this, wire::PullType::kBlock, channel, config.pull),
       repair_(environment_, parts, state_infos, window_, candidates_, pull_, *transfers_, channel, config_),
       announcer_(

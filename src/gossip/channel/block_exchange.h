@@ -22,9 +22,9 @@
 #include "channel/config.h"
 #include "channel/state_info_exchange.h"
 #include "channel/verified_blocks.h"
+#include "ledger/block_sink.h"
 #include "spreading/pull_engine.h"
 #include "spreading/transfer_watch.h"
-#include "ledger/block_sink.h"
 
 namespace grapevine::channel {
 

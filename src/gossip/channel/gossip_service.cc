@@ -62,7 +62,8 @@ GossipConfig Consistent(GossipConfig config) {
   config.router.pulls_state_infos =
       config.channel.state_info_peers > 0 && config.channel.request_state_info_interval <= kSoon;
   config.emitter.max_patient_burst = std::min(config.emitter.max_patient_burst, config.comm.send_buffer);
-  config.channel.announces_blocks = config.channel.announces_blocks && config.router.push == spreading::PushKind::kRing &&
+  config.channel.announces_blocks = config.channel.announces_blocks &&
+                                    config.router.push == spreading::PushKind::kRing &&
                                     config.emitter.propagate_iterations > 0 && config.channel.repair_attempts > 0;
   return config;
 }
@@ -311,9 +312,9 @@ base::Handle GossipService::SendByCriteria(
   } else {
     return later(base::Fail(ErrorCode::kNotFound, "channel '{}' is not joined", criteria.channel));
   }
-  const auto chosen = spreading::SelectPeers(environment_.random, criteria.max_peers, pool, [&](const spreading::Peer& peer) {
-    return !criteria.is_eligible || criteria.is_eligible(peer);
-  });
+  const auto chosen = spreading::SelectPeers(
+      environment_.random, criteria.max_peers, pool,
+      [&](const spreading::Peer& peer) { return !criteria.is_eligible || criteria.is_eligible(peer); });
   if (chosen.size() < criteria.min_ack) {
     return later(base::Fail(ErrorCode::kUnavailable, "{} peers must acknowledge and only {} can be asked",
                             criteria.min_ack, chosen.size()));

@@ -20,14 +20,14 @@
 #include "channel/relay.h"
 #include "comm/comm.h"
 #include "comm/demultiplexer.h"
+#include "membership/discovery.h"
+#include "membership/identity_exchange.h"
+#include "msp/identity_mapper.h"
 #include "spreading/dispatcher.h"
 #include "spreading/emitter.h"
 #include "spreading/envelope_verifier.h"
 #include "spreading/intake.h"
 #include "spreading/router.h"
-#include "membership/discovery.h"
-#include "membership/identity_exchange.h"
-#include "msp/identity_mapper.h"
 
 namespace grapevine::channel {
 
@@ -69,7 +69,7 @@ struct SendCriteria {
   std::size_t min_ack = 0;
   std::size_t max_peers = 0;
   std::function<bool(const spreading::Peer&)> is_eligible;  // If this is empty, every peer is eligible.
-  std::string channel;                                   // If this is empty, peers are chosen from all alive members.
+  std::string channel;  // If this is empty, peers are chosen from all alive members.
 };
 
 using AcceptedMessages = comm::AcceptedMessages;

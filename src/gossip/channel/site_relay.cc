@@ -143,7 +143,8 @@ bool SiteRelay::IsBusy(const wire::PkiId& peer) {
   const base::SteadyTime now = executor_.Now();
   if (found == notices_.end() || found->second.sender != peer || now < waits_from_) return false;
   const Notice& notice = found->second;
-  if (!std::ranges::binary_search(parts_.peers.Alive(), notice.peers.front(), {}, &spreading::Peer::pki_id)) return false;
+  if (!std::ranges::binary_search(parts_.peers.Alive(), notice.peers.front(), {}, &spreading::Peer::pki_id))
+    return false;
   const base::Duration allowed = kForwardingStart + kForwardingRoundTrips * parts_.comm.RoundTrip(peer) +
                                  base::TransferTime(notice.bytes, kLowestForwardingRate);
   if (now - std::max(notice.received, advanced_) < allowed) return true;

@@ -8,8 +8,8 @@
 #include "channel/state_info_schedule.h"
 #include "channel/state_info_summary.h"
 #include "crypto/hash.h"
-#include "spreading/select_peers.h"
 #include "msp/channel_mac.h"
+#include "spreading/select_peers.h"
 
 namespace grapevine::channel {
 

@@ -20,13 +20,13 @@
 #include "channel/refusal.h"
 #include "channel/state_info_cache.h"
 #include "comm/comm.h"
+#include "msp/identity_mapper.h"
+#include "msp/message_crypto.h"
 #include "spreading/emitter.h"
 #include "spreading/envelope_verifier.h"
 #include "spreading/intake.h"
 #include "spreading/peer_view.h"
 #include "spreading/rounds.h"
-#include "msp/identity_mapper.h"
-#include "msp/message_crypto.h"
 
 namespace grapevine::channel {
 

@@ -52,8 +52,8 @@ StateInfoSchedule::Members StateInfoSchedule::ToAsk(const Members& members) {
   Members next;
   for (const bool has_joined : {true, false}) {
     wire::PkiId& last = has_joined ? last_joined_ : last_other_;
-    const auto first =
-        static_cast<std::size_t>(std::ranges::upper_bound(members, last, {}, &spreading::Peer::pki_id) - members.begin());
+    const auto first = static_cast<std::size_t>(std::ranges::upper_bound(members, last, {}, &spreading::Peer::pki_id) -
+                                                members.begin());
     for (std::size_t i = 0; i < members.size(); ++i) {
       const spreading::Peer* member = members[(first + i) % members.size()];
       if (cache_.records().contains(member->pki_id) != has_joined) continue;

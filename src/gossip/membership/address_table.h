@@ -16,10 +16,10 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "spreading/peer_view.h"
 #include "membership/config.h"
 #include "membership/member_table.h"
 #include "membership/stored_members.h"
+#include "spreading/peer_view.h"
 
 namespace grapevine::membership {
 

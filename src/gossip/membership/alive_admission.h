@@ -10,13 +10,13 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "spreading/envelope_verifier.h"
-#include "spreading/intake.h"
-#include "spreading/rounds.h"
 #include "membership/own_alive.h"
 #include "membership/refusals.h"
 #include "membership/roster.h"
 #include "msp/identity_mapper.h"
+#include "spreading/envelope_verifier.h"
+#include "spreading/intake.h"
+#include "spreading/rounds.h"
 
 namespace grapevine::membership {
 
@@ -25,7 +25,7 @@ struct AliveOffer {
   Source source = Source::kGossip;
   bool direct = false;                              // it came on the connection of the peer that it is about
   comm::ReceivedMessagePtr message;                 // the message that brought it
-  spreading::Ticket ticket;                            // that message's ticket
+  spreading::Ticket ticket;                         // that message's ticket
   const wire::Envelope* envelope = nullptr;         // a part of that message
   std::shared_ptr<const wire::AliveMessage> alive;  // what the envelope says
 };
@@ -44,9 +44,9 @@ class AliveAdmission {
  public:
   using Done = std::function<void(const AliveOffer&, Admission)>;
 
-  AliveAdmission(const base::Environment& environment, msp::IdentityMapper& mapper, spreading::EnvelopeVerifier& verifier,
-                 spreading::Rounds& rounds, const MembershipConfig& config, Roster& roster, OwnAlive& own,
-                 Refusals& refusals);
+  AliveAdmission(const base::Environment& environment, msp::IdentityMapper& mapper,
+                 spreading::EnvelopeVerifier& verifier, spreading::Rounds& rounds, const MembershipConfig& config,
+                 Roster& roster, OwnAlive& own, Refusals& refusals);
 
   // The outcome if it is clear without looking at a signature; cheap.
   std::optional<Admission> Screen(Source source, const wire::Envelope& envelope, const wire::AliveMessage& alive,

@@ -4,10 +4,10 @@
 #include <functional>
 #include <utility>
 
-#include "spreading/select_peers.h"
 #include "membership/address_table.h"
 #include "membership/member_watch.h"
 #include "msp/serialized_identity.h"
+#include "spreading/select_peers.h"
 
 namespace grapevine::membership {
 namespace {

@@ -14,11 +14,6 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "spreading/emitter.h"
-#include "spreading/envelope_verifier.h"
-#include "spreading/intake.h"
-#include "spreading/peer_view.h"
-#include "spreading/rounds.h"
 #include "membership/alive_admission.h"
 #include "membership/config.h"
 #include "membership/own_alive.h"
@@ -27,6 +22,11 @@
 #include "membership/roster.h"
 #include "msp/identity_mapper.h"
 #include "msp/message_crypto.h"
+#include "spreading/emitter.h"
+#include "spreading/envelope_verifier.h"
+#include "spreading/intake.h"
+#include "spreading/peer_view.h"
+#include "spreading/rounds.h"
 
 namespace grapevine::membership {
 

@@ -14,11 +14,11 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
+#include "msp/identity_mapper.h"
+#include "msp/message_crypto.h"
 #include "spreading/intake.h"
 #include "spreading/peer_view.h"
 #include "spreading/pull_engine.h"
-#include "msp/identity_mapper.h"
-#include "msp/message_crypto.h"
 
 namespace grapevine::membership {
 
@@ -44,8 +44,9 @@ struct IdentityExchangeConfig {
 // counted in gossip_membership_refused{type="peer_identity"}.
 class IdentityExchange final : public spreading::PullItems {
  public:
-  IdentityExchange(base::Environment environment, comm::Comm& comm, spreading::Rounds& rounds, msp::IdentityMapper& mapper,
-                   msp::MessageCrypto& crypto, const spreading::PeerView& peers, IdentityExchangeConfig config);
+  IdentityExchange(base::Environment environment, comm::Comm& comm, spreading::Rounds& rounds,
+                   msp::IdentityMapper& mapper, msp::MessageCrypto& crypto, const spreading::PeerView& peers,
+                   IdentityExchangeConfig config);
   IdentityExchange(const IdentityExchange&) = delete;
   IdentityExchange& operator=(const IdentityExchange&) = delete;
 

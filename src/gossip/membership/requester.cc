@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
-#include "spreading/transfer_watch.h"
 #include "membership/disclosure.h"
+#include "spreading/transfer_watch.h"
 
 namespace grapevine::membership {
 namespace {
@@ -59,8 +59,8 @@ base::Handle Requester::Introduce(const comm::ConnectionInfo& remote, const base
   constexpr int kIntroductionRoundTrips = 12;
   const base::Duration wait = std::max(config_.response_wait, kIntroductionRoundTrips * remote.round_trip);
   // The response may wait behind blocks that the peer has queued for this node while it was down.
-  auto watch =
-      std::make_unique<spreading::TransferWatch>(environment_.executor, comm_, [](const comm::Arrival&) { return false; });
+  auto watch = std::make_unique<spreading::TransferWatch>(environment_.executor, comm_,
+                                                          [](const comm::Arrival&) { return false; });
   base::Handle timer = watch->AwaitAnswer(remote.pki_id, wait, [this, nonce] { Finish(nonce, false); });
   introductions_[nonce] = {
       remote.pki_id, base::Handle([watch = std::move(watch), timer = std::move(timer)]() mutable { timer.Reset(); }),

@@ -9,9 +9,9 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "spreading/peer_view.h"
 #include "membership/config.h"
 #include "membership/own_alive.h"
+#include "spreading/peer_view.h"
 
 namespace grapevine::membership {
 

@@ -59,9 +59,9 @@ void Responder::HandleRequest(const comm::ReceivedMessagePtr& message, const spr
 
   // The connection proves who asks, so that a known message needs no check before it is answered.
   spreading::Peer requester{.pki_id = alive->membership.pki_id,
-                         .endpoint = {},
-                         .external_endpoint = alive->membership.endpoint,
-                         .organization = message->connection().organization};
+                            .endpoint = {},
+                            .external_endpoint = alive->membership.endpoint,
+                            .organization = message->connection().organization};
   if (const auto admission = admission_.Screen(Source::kRequest, information, *alive, true)) {
     if (*admission != Admission::kRefused) Answer(message, requester, ticket);
     return;

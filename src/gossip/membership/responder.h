@@ -10,8 +10,8 @@
 
 #include "base/environment.h"
 #include "comm/comm.h"
-#include "spreading/intake.h"
 #include "membership/alive_admission.h"
+#include "spreading/intake.h"
 
 namespace grapevine::membership {
 
@@ -48,7 +48,8 @@ class Responder {
 
   // False if the peer has had its answers of this period.
   bool TakeFromBudget(const wire::PkiId& requester);
-  void Answer(const comm::ReceivedMessagePtr& message, const spreading::Peer& requester, const spreading::Ticket& ticket);
+  void Answer(const comm::ReceivedMessagePtr& message, const spreading::Peer& requester,
+              const spreading::Ticket& ticket);
   void Respond(const comm::ReceivedMessage& message, const spreading::Peer& requester,
                const base::Result<wire::Envelope>& self);
   void Read(const std::shared_ptr<Reading>& reading);

@@ -97,7 +97,8 @@ class PrivateData::ReadWait {
   base::Handle timer_;
 };
 
-std::optional<base::Handle> PrivateData::AwaitSets(privatestore::CollectionName collection, state::Version first, state::Version last,
+std::optional<base::Handle> PrivateData::AwaitSets(privatestore::CollectionName collection, state::Version first,
+                                                   state::Version last,
                                                    std::function<void(const base::Result<void>&)> done) {
   auto is_late = [this, collection = std::move(collection), first, last] { return IsLate(collection, first, last); };
   if (!collector_ || !is_late()) return std::nullopt;

@@ -21,15 +21,15 @@
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "privatestore/config.h"
-#include "privatestore/gathering/set_writer.h"
 #include "privatedata/sharing/block_companion.h"
 #include "privatedata/sharing/push_receiver.h"
 #include "privatedata/sharing/set_distributor.h"
 #include "privatedata/sharing/set_responder.h"
+#include "privatedata/waiting/set_collector.h"
+#include "privatestore/config.h"
+#include "privatestore/gathering/set_writer.h"
 #include "privatestore/store/query_guard.h"
 #include "privatestore/store/store_workers.h"
-#include "privatedata/waiting/set_collector.h"
 
 namespace grapevine::privatedata {
 
@@ -146,8 +146,8 @@ class PrivateData {
   // `first` to `last`, both included, wrote to the collection is awaited. Returns nullopt if none is. Otherwise `done`
   // runs once, in a later event, with kUnavailable if this peer's own store has not processed their blocks. Destroying
   // the handle cancels the wait, and the handle may outlive this object.
-  std::optional<base::Handle> AwaitSets(privatestore::CollectionName collection, state::Version first, state::Version last,
-                                        std::function<void(const base::Result<void>&)> done);
+  std::optional<base::Handle> AwaitSets(privatestore::CollectionName collection, state::Version first,
+                                        state::Version last, std::function<void(const base::Result<void>&)> done);
 
   // Returns how long an event listener waits for the missing data of a new block.
   base::Duration listener_wait() const {
@@ -160,7 +160,8 @@ class PrivateData {
   // Lets queries and listeners go on without the collection's missing values of blocks below `end`, which are still
   // asked for. `done` runs once, in a later event, unless this object is destroyed first. It gets the errors of the
   // store.
-  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end, privatestore::SetWriter::Done done) {
+  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end,
+                  privatestore::SetWriter::Done done) {
     writer_.AcceptLoss(collection, end, std::move(done));
   }
 
@@ -190,8 +191,10 @@ class PrivateData {
  private:
   class ReadWait;
 
-  void StartFetching(const PrivateDataParts& parts, const std::string& channel, const privatestore::PrivateDataLimits& limits);
-  bool IsLate(const privatestore::CollectionName& collection, const state::Version& first, const state::Version& last) const;
+  void StartFetching(const PrivateDataParts& parts, const std::string& channel,
+                     const privatestore::PrivateDataLimits& limits);
+  bool IsLate(const privatestore::CollectionName& collection, const state::Version& first,
+              const state::Version& last) const;
 
   const ledger::Ledger& ledger_;
   privatestore::PrivateDataConfig config_;

@@ -39,8 +39,8 @@ struct RouterConfig {
   // message sends `fan_out` copies and each member of its organisation that passes it on one, so that each organisation
   // has several entries.
   PushKind push = PushKind::kRing;
-  // Views that differ break trees: alive messages take both until the view has settled (spreading/peer_view.h), and always
-  // where nothing completes a single tree (channel::GossipService sees to it).
+  // Views that differ break trees: alive messages take both until the view has settled (spreading/peer_view.h), and
+  // always where nothing completes a single tree (channel::GossipService sees to it).
   bool share_trees = true;
   // Whether this node pulls what it has missed of the state infos of its organisation within seconds. Others keep both
   // trees: nobody may be able to give them.

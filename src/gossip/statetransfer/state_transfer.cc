@@ -63,7 +63,7 @@ StateTransfer::StateTransfer(base::Environment environment, StateTransferParts p
     }));
   } else {
     transfers_ = std::make_shared<spreading::TransferWatch>(environment_.executor, parts_.gossip.comm(),
-                                                         [](const comm::Arrival&) { return false; });
+                                                            [](const comm::Arrival&) { return false; });
   }
   observers_.push_back(parts_.gossip.membership().OnChange([this] { CheckSoon(); }));
   observers_.push_back(parts_.gossip.comm().OnPresumedDead([this](const wire::PkiId& peer) {

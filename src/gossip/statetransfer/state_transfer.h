@@ -12,10 +12,10 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
-#include "spreading/request_budget.h"
-#include "spreading/transfer_watch.h"
 #include "ledger/block_sink.h"
 #include "msp/message_crypto.h"
+#include "spreading/request_budget.h"
+#include "spreading/transfer_watch.h"
 #include "statetransfer/block_plan.h"
 #include "statetransfer/config.h"
 #include "statetransfer/refusal.h"
@@ -64,8 +64,8 @@ class StateTransfer {
     BlockRange range;
     wire::PkiId peer;
     spreading::RequestBudget::Mark mark;
-    bool answered = false;                      // The response has arrived, and its sender is being checked.
-    base::Handle step;                          // first the timeout, then the check of the sender
+    bool answered = false;                         // The response has arrived, and its sender is being checked.
+    base::Handle step;                             // first the timeout, then the check of the sender
     spreading::RequestBudget::Mark source_mark{};  // the same mark in a distant peer's own budget
   };
   // A received block that waits for the sink to verify it.
@@ -135,8 +135,9 @@ class StateTransfer {
   std::shared_ptr<spreading::TransferWatch> transfers_;  // shared with the channel; null if state transfer is disabled
   // This limits the blocks in flight, and adapts to the measured rate.
   spreading::RequestBudget budget_;
-  base::Duration round_trip_{};                               // to the peer that last sent blocks
-  std::map<wire::PkiId, spreading::RequestBudget> far_budgets_;  // one for each distant peer that this transfer has asked
+  base::Duration round_trip_{};  // to the peer that last sent blocks
+  std::map<wire::PkiId, spreading::RequestBudget>
+      far_budgets_;  // one for each distant peer that this transfer has asked
   BlockPlan plan_;
   std::uint64_t goal_ = 0;  // the height to reach, or 0 while no transfer is running
   // This holds the requests in flight, by nonce.

@@ -1,7 +1,7 @@
 #include "ordering/join_block.h"
 
-#include "ordering/config_tree.h"
 #include "ledger/channel_name.h"
+#include "ordering/config_tree.h"
 
 namespace grapevine::ordering {
 

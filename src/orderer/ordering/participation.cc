@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "ledger/channel_name.h"
 #include "ordering/decode.h"
 #include "ordering/form.h"
-#include "ledger/channel_name.h"
 
 namespace grapevine::ordering {
 

@@ -118,13 +118,13 @@ Result<void> Orderer::ListenForAdmins() {
     return participation_->Serve(request, std::move(respond));
   };
   auto admin = runtime::HttpServer::Listen(host_.loop,
-                                  {.listen_address = address,
-                                   .identity = is_secure ? tls_ : nullptr,
-                                   .client_authorities = options_.admin_client_authorities,
-                                   .require_client_certificate = is_secure,
-                                   .connection_time = kAdminConnectionTime,
-                                   .max_body_bytes = base::LargestRequestOf(kListener)},
-                                  serve);
+                                           {.listen_address = address,
+                                            .identity = is_secure ? tls_ : nullptr,
+                                            .client_authorities = options_.admin_client_authorities,
+                                            .require_client_certificate = is_secure,
+                                            .connection_time = kAdminConnectionTime,
+                                            .max_body_bytes = base::LargestRequestOf(kListener)},
+                                           serve);
   if (!admin) return base::Wrap(admin.error(), "the orderer's admin port");
   admin_ = std::move(*admin);
   return {};

@@ -11,19 +11,19 @@
 
 #include "base/result.h"
 #include "channel/former_channels.h"
-#include "database/leveldb_index.h"
 #include "committer/rebuild_check.h"
 #include "committer/snapshot_files.h"
 #include "committer/snapshot_reader.h"
 #include "committer/trusted_blocks.h"
-#include "membership/stored_members.h"
-#include "ledger/channel_name.h"
-#include "os/remove_folder.h"
-#include "privatestore/store/committed_store.h"
-#include "privatestore/store/earlier_sets.h"
+#include "database/leveldb_index.h"
 #include "datafolder/backup/restore.h"
 #include "datafolder/data_folder_check.h"
 #include "datafolder/snapshot_ledger.h"
+#include "ledger/channel_name.h"
+#include "membership/stored_members.h"
+#include "os/remove_folder.h"
+#include "privatestore/store/committed_store.h"
+#include "privatestore/store/earlier_sets.h"
 
 namespace grapevine::datafolder {
 
@@ -58,8 +58,8 @@ base::Result<void> RefuseForeignSnapshot(const committer::SnapshotSource& snapsh
   // An unreadable store does not prevent the join, which destroys nothing.
   const auto samples = privatestore::CommittedReader(private_data, info.channel).ListSamples(info.last_block + 1);
   if (!samples || samples->empty()) return {};
-  GRAPEVINE_ASSIGN(auto&& ids,
-                   committer::SnapshotFileReader::Open(snapshot, std::string(committer::kTransactionIdsPair) + ".data"));
+  GRAPEVINE_ASSIGN(
+      auto&& ids, committer::SnapshotFileReader::Open(snapshot, std::string(committer::kTransactionIdsPair) + ".data"));
   for (auto more = ids.HasMore(); !more || *more; more = ids.HasMore()) {
     if (!more) return std::unexpected(more.error());
     GRAPEVINE_ASSIGN(const auto& id, ids.ReadBytes());

@@ -14,13 +14,13 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "committer/snapshot_source.h"
 #include "database/leveldb_index.h"
 #include "database/on_demand_index.h"
-#include "committer/snapshot_source.h"
+#include "datafolder/leveldb_state_folder.h"
 #include "ledger/ledger.h"
 #include "node/stores/store_error.h"
 #include "os/folder_draft.h"
-#include "datafolder/leveldb_state_folder.h"
 
 namespace grapevine::datafolder {
 
@@ -110,8 +110,8 @@ class DataFolder {
   // The index for the private data of all channels. It appears on the disk with its first entry.
   runtime::OnDemandIndex& private_data() { return *private_data_; }
 
-  // World states are validated by the rules of this name from now on: those that were validated by others are removed. Empty:
-  // there are none. Before any is used.
+  // World states are validated by the rules of this name from now on: those that were validated by others are removed.
+  // Empty: there are none. Before any is used.
   base::Result<void> UseRules(const std::string& name);
   // Returns the folder of a channel's world state. One executor.
   committer::StateFolder& state(const std::string& channel);

@@ -10,6 +10,7 @@
 #include "committer/rebuild_check.h"
 #include "committer/snapshot_reader.h"
 #include "committer/trusted_blocks.h"
+#include "datafolder/data_folder.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "ledger/sealed_files.h"
@@ -19,7 +20,6 @@
 #include "os/remove_folder.h"
 #include "privatestore/store/revisit.h"
 #include "state/state_store.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::datafolder {
 

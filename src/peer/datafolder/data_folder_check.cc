@@ -10,12 +10,12 @@
 #include <cstring>
 #include <filesystem>
 
-#include "os/folder_draft.h"
-#include "os/folder_owner.h"
-#include "os/posix_files.h"
 #include "datafolder/backup/restore.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/take_over_check.h"
+#include "os/folder_draft.h"
+#include "os/folder_owner.h"
+#include "os/posix_files.h"
 
 namespace grapevine::datafolder {
 namespace {
@@ -106,7 +106,8 @@ std::optional<Obstacle> FindFabricLedgers(base::FileSystem& files, const std::st
   if (IsFabricPeerRunning(folder)) {
     return Obstacle{.rule = "a Fabric peer runs in this folder, which is Grapevine's own", .remedy = "stop it"};
   }
-  const auto scratch = runtime::FolderDraft::Make(files, fmt::format("{}/grapevine/check{}{}", folder, getpid(), runtime::kDraftEnd));
+  const auto scratch =
+      runtime::FolderDraft::Make(files, fmt::format("{}/grapevine/check{}{}", folder, getpid(), runtime::kDraftEnd));
   const auto has_channels =
       scratch ? FabricFolder::HasChannels(files, folder, (*scratch)->path()) : std::unexpected(scratch.error());
   if (has_channels && !*has_channels) return std::nullopt;

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "ledger/sealed_files.h"
 #include "datafolder/data_folder.h"
+#include "ledger/sealed_files.h"
 
 namespace grapevine::datafolder {
 

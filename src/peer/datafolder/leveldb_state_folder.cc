@@ -26,7 +26,7 @@ Result<std::unique_ptr<base::KeyValueIndex>> LevelDbStateFolder::Open() {
 }
 
 std::optional<committer::SnapshotSource> LevelDbStateFolder::FindSnapshot(base::FileSystem& files,
-                                                                         const std::string& folder) {
+                                                                          const std::string& folder) {
   std::error_code error;
   if (!std::filesystem::exists(folder, error) && !error) return std::nullopt;
   return committer::SnapshotSource{.files = &files, .folder = folder};

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "committer/snapshot_reader.h"
-#include "ledger/chain_start.h"
 #include "datafolder/data_folder.h"
+#include "ledger/chain_start.h"
 
 namespace grapevine::datafolder {
 

@@ -18,8 +18,9 @@ namespace grapevine::datafolder {
 
 struct SnapshotLedger {
   committer::SnapshotInfo info;
-  msp::ChannelConfigPtr config;         // in force after its last block
-  std::unique_ptr<runtime::FolderDraft> folder;  // the channel's blocks; null: the ledger exists, and began with this snapshot
+  msp::ChannelConfigPtr config;  // in force after its last block
+  std::unique_ptr<runtime::FolderDraft>
+      folder;  // the channel's blocks; null: the ledger exists, and began with this snapshot
 };
 
 // The peer for which the ledger is made.

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "committer/snapshot_writer.h"
+#include "datafolder/block_numbers_file.h"
+#include "datafolder/data_folder.h"
 #include "node/channel.h"
 #include "node/settings/config_channel.h"
 #include "os/folder_draft.h"
 #include "os/posix_files.h"
-#include "datafolder/block_numbers_file.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::datafolder {
 
@@ -44,8 +44,9 @@ Result<MadeSnapshot> MakeSnapshot(const committer::ValidatedBlocks& blocks, cons
                 order.folder.empty() ? ": there is no newer block" : ": name another folder");
   }
   runtime::PosixFileSystem files;
-  const auto draft = runtime::FolderDraft::Make(
-      files, order.folder.empty() ? DraftFolder(order.root, order.channel, order.draft) : order.folder + runtime::kDraftEnd);
+  const auto draft =
+      runtime::FolderDraft::Make(files, order.folder.empty() ? DraftFolder(order.root, order.channel, order.draft)
+                                                             : order.folder + runtime::kDraftEnd);
   if (!draft) return base::Wrap(draft.error(), "no snapshot is made");
   auto info = committer::WriteSnapshot(files, (*draft)->path(), order.channel, order.database, blocks, stop);
   if (!info) return base::Wrap(info.error(), "no snapshot is made");

@@ -8,9 +8,9 @@
 
 #include "base/files.h"
 #include "base/result.h"
-#include "config/configuration.h"
-#include "committer/validated_blocks.h"
 #include "committer/snapshot_info.h"
+#include "committer/validated_blocks.h"
+#include "config/configuration.h"
 #include "node/blocks/snapshot_folder.h"
 #include "state/block_step.h"
 

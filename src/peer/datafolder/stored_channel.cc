@@ -27,8 +27,10 @@ Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string
   GRAPEVINE_ASSIGN(auto&& ledger, data.OpenLedger(name, std::move(start), stop_asked));
   StoredChannel stored{.ledger = std::move(ledger), .snapshot_config = {}};
   if (stored.ledger.config_block) {
-    auto check = [newest = stored.ledger.config_block->block, snapshot = data.FindSnapshot(name)](
-                     const ledger::BlockStore& store) { return committer::CheckStoredConfigs(store, newest, snapshot); };
+    auto check = [newest = stored.ledger.config_block->block,
+                  snapshot = data.FindSnapshot(name)](const ledger::BlockStore& store) {
+      return committer::CheckStoredConfigs(store, newest, snapshot);
+    };
     const auto checked = check(*stored.ledger.store);
     if (!checked && checked.error().cause == base::ErrorCause::kRefusedUpdate) return std::unexpected(checked.error());
     // A damaged ledger must open, because only a running channel repairs its blocks.

@@ -4,8 +4,8 @@
 #include <stop_token>
 #include <string>
 
-#include "node/channels/stored_channel.h"
 #include "datafolder/data_folder.h"
+#include "node/channels/stored_channel.h"
 
 namespace grapevine::datafolder {
 

@@ -361,7 +361,8 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   }
 
   void ReportLeader() {
-    const spreading::Peer* leader = election_ && election_->is_leader() ? &self() : gossip_->membership().Find(declared_);
+    const spreading::Peer* leader =
+        election_ && election_->is_leader() ? &self() : gossip_->membership().Find(declared_);
     const wire::PkiId id = leader != nullptr ? leader->pki_id : wire::PkiId();
     if (std::exchange(reported_leader_, id) == id || !options_.on_leader) return;
     environment_.executor.Post(lifetime_.Guard(

@@ -12,8 +12,8 @@
 #include "base/result.h"
 #include "base/workers.h"
 #include "channel/channel_member.h"
-#include "spreading/peer.h"
 #include "msp/block.h"
+#include "spreading/peer.h"
 
 namespace grapevine::embedding {
 

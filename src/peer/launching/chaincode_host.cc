@@ -6,12 +6,12 @@
 
 #include "base/access_table.h"
 #include "config/value.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "launching/build_folder.h"
 #include "launching/docker/docker_chaincodes.h"
 #include "launching/package_build.h"
 #include "rpc/proxy.h"
 #include "rpc/tls.h"
-#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 
@@ -78,7 +78,8 @@ chaincode::Build BuildInDocker(DockerChaincodes* docker, chaincode::Build servic
 }
 
 std::string PackagesFolderOf(const Configuration& configuration) {
-  return datafolder::ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "lifecycle") + "/chaincodes";
+  return datafolder::ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "lifecycle") +
+         "/chaincodes";
 }
 
 std::string BuildersFolderOf(const Configuration& configuration) {

@@ -41,15 +41,15 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
       setup_(std::move(setup)),
       config_(std::move(config)),
       appender_(base::WithLogger(environment_, "gossip.state"), parts_.crypto, setup_.ledger,
-                 WithChannel(config_.appender, setup_.name),
-                 {.verified = [this](std::uint64_t number, const msp::Block& block,
-                                     ledger::BlockOrigin origin) { PassOn(number, block, origin); },
-                  .committed = [this](std::uint64_t number, const base::Bytes& block,
-                                      bool is_config) { Committed(number, block, is_config); },
-                  .refused =
-                      [this](std::uint64_t number) {
-                        if (auto* channel = parts_.gossip.FindChannel(setup_.name)) channel->blocks().Discard(number);
-                      }}) {
+                WithChannel(config_.appender, setup_.name),
+                {.verified = [this](std::uint64_t number, const msp::Block& block,
+                                    ledger::BlockOrigin origin) { PassOn(number, block, origin); },
+                 .committed = [this](std::uint64_t number, const base::Bytes& block,
+                                     bool is_config) { Committed(number, block, is_config); },
+                 .refused =
+                     [this](std::uint64_t number) {
+                       if (auto* channel = parts_.gossip.FindChannel(setup_.name)) channel->blocks().Discard(number);
+                     }}) {
   appender_.SetEpoch(setup_.configuration.join.sequence);
   parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join, appender_);
   serving_ = std::make_unique<ChannelServing>(context());
@@ -57,9 +57,9 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
   serving_->UpdateWithdrawal();
   if (setup_.state != nullptr) {
     serving_->AdvertiseChaincodes({services::LifecycleOfNode()});
-    committer_ =
-        std::make_unique<committer::Committer>(base::WithLogger(environment_, "committer"), setup_.ledger, *setup_.state,
-                                             setup_.name, config_.committer, setup_.configuration.config);
+    committer_ = std::make_unique<committer::Committer>(base::WithLogger(environment_, "committer"), setup_.ledger,
+                                                        *setup_.state, setup_.name, config_.committer,
+                                                        setup_.configuration.config);
     committer_->SetStoredConfig(setup_.configuration.config);
     growth_ = committer_->OnGrowth([this] {
       serving_->AdvertiseHeight();
@@ -108,16 +108,18 @@ void Channel::OpenPrivateData() {
           .index = *setup_.private_data,
           .is_undefined =
               [this](const std::string& chaincode, const std::string& collection, std::uint64_t height, auto done) {
-                return committer_ == nullptr ? std::nullopt
-                                            : committer::LooksUndefined(*committer_, config_.committer.database, chaincode,
-                                                                       collection, height, std::move(done));
+                return committer_ == nullptr
+                           ? std::nullopt
+                           : committer::LooksUndefined(*committer_, config_.committer.database, chaincode, collection,
+                                                       height, std::move(done));
               },
           .chain = committer_ ? ChainOf(*committer_) : setup_.state_view,
           .previous_store = setup_.previous_private_store,
           .collections_height =
               [this] {
                 // The committer knows the changes of those blocks only that were stored while it ran.
-                const bool knows_changes = committer_ && committer_->work_state() == committer::CommitterState::kCurrent &&
+                const bool knows_changes = committer_ &&
+                                           committer_->work_state() == committer::CommitterState::kCurrent &&
                                            !committer_->is_rebuilding();
                 return knows_changes ? std::max(committer_->height(), committer_->collections_height({}))
                                      : setup_.ledger.height();
@@ -130,7 +132,7 @@ void Channel::OpenPrivateData() {
       setup_.name, config_.private_data, config_.private_data_limits);
   if (!committer_) return;
   committer_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
-                       std::bind_front(&privatedata::PrivateData::WaitEnd, private_data_.get()));
+                        std::bind_front(&privatedata::PrivateData::WaitEnd, private_data_.get()));
   private_data_->Observe([this] { committer_->AwaitedChanged(); }).Detach();
   incomplete_ = std::make_unique<IncompleteCollections>(base::WithLogger(environment_, "gossip.privdata"),
                                                         *private_data_, *committer_, setup_.name);
@@ -247,8 +249,9 @@ base::Handle Channel::ReadBlocks(std::uint64_t first, std::uint64_t last, std::s
                                  ledger::Done<std::vector<base::Bytes>> done) const {
   return environment_.workers.Run(
       base::WorkKind::kDisk,
-      [blocks = committer_ ? committer_->blocks() : committer::ValidatedBlocks(setup_.ledger.reader(), nullptr, 0), first,
-       last = std::min(last, setup_.ledger.height() - 1), max_bytes] { return blocks.ReadAny(first, last, max_bytes); },
+      [blocks = committer_ ? committer_->blocks() : committer::ValidatedBlocks(setup_.ledger.reader(), nullptr, 0),
+       first, last = std::min(last, setup_.ledger.height() - 1),
+       max_bytes] { return blocks.ReadAny(first, last, max_bytes); },
       std::move(done));
 }
 

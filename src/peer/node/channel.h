@@ -13,12 +13,12 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
+#include "committer/channel_view.h"
+#include "committer/committer.h"
 #include "config/configuration.h"
 #include "delivery/deliver_client.h"
 #include "delivery/orderer_stream.h"
 #include "election/leader_election.h"
-#include "committer/channel_view.h"
-#include "committer/committer.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
 #include "node/agreement/agreement.h"
@@ -29,9 +29,9 @@
 #include "node/blocks/block_appender.h"
 #include "node/blocks/snapshot_folder.h"
 #include "node/relay/ordered_ledger.h"
-#include "node/supply/supply_monitor.h"
 #include "node/serving/listing.h"
 #include "node/serving/serving_state.h"
+#include "node/supply/supply_monitor.h"
 #include "privatedata/private_data.h"
 #include "services/queries/snapshot_requests.h"
 #include "statetransfer/state_responder.h"
@@ -115,7 +115,7 @@ struct UpkeepPace {
 
 // What the channels of a node need to serve applications.
 struct ApplicationParts {
-  base::Environment environment;  // the peer's
+  base::Environment environment;   // the peer's
   committer::ChannelViews& views;  // Each channel reports here when its view opens and closes.
   ChannelChaincodes::Parts chaincodes;
   SnapshotFolder* snapshots = nullptr;  // If this is null, no snapshots are made.
@@ -156,12 +156,12 @@ struct ChannelStatus {
   wire::PkiId leader_pki_id;  // empty if no leader is known
   std::optional<delivery::DeliverState> deliver;
   statetransfer::StateTransferProgress state_transfer;
-  std::optional<base::Error> trouble;                   // why blocks cannot be stored at the moment
-  privatestore::StoreUse private_data{};                 // the contents of the transient store
-  std::uint64_t missing_private_data = 0;               // committed private write sets that this peer lacks
-  std::string private_data_trouble{};                   // why more may be missing, or empty
+  std::optional<base::Error> trouble;                      // why blocks cannot be stored at the moment
+  privatestore::StoreUse private_data{};                   // the contents of the transient store
+  std::uint64_t missing_private_data = 0;                  // committed private write sets that this peer lacks
+  std::string private_data_trouble{};                      // why more may be missing, or empty
   std::optional<committer::CommitterStatus> validation{};  // the state of validation; empty if it is off
-  std::optional<Agreement> agreement{};                 // the last equal comparison of the world state
+  std::optional<Agreement> agreement{};                    // the last equal comparison of the world state
   // This says why no block can arrive, and what would help. It is empty if one can, or if it is too early to say.
   std::string obstacle{};
   SupplyStatus supply{};
@@ -265,11 +265,11 @@ class Channel {
   std::unique_ptr<committer::Committer> committer_;  // null if validation is off
   base::Handle growth_;
   std::unique_ptr<ChannelServing> serving_;
-  std::unique_ptr<AgreementCheck> agreement_;                 // null if validation is off
-  std::unique_ptr<privatedata::PrivateData> private_data_;    // null without a store for private data
+  std::unique_ptr<AgreementCheck> agreement_;                  // null if validation is off
+  std::unique_ptr<privatedata::PrivateData> private_data_;     // null without a store for private data
   std::optional<privatestore::CommittedReader> shown_values_;  // keeps the values that later blocks remove
-  std::unique_ptr<IncompleteCollections> incomplete_;         // null without private data or validation
-  std::unique_ptr<HeldPrivateBlocks> private_blocks_;         // null without private data or validation
+  std::unique_ptr<IncompleteCollections> incomplete_;          // null without private data or validation
+  std::unique_ptr<HeldPrivateBlocks> private_blocks_;          // null without private data or validation
   std::unique_ptr<committer::ChannelView> view_;
   std::unique_ptr<ChannelChaincodes> chaincodes_;
   base::Handle view_growth_;

@@ -19,13 +19,13 @@
 #include "config/address.h"
 #include "config/source.h"
 #include "config/value.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "encoding/decode.h"
 #include "operations/log_output.h"
 #include "operations/log_spec.h"
 #include "os/read_file.h"
 #include "rpc/proxy.h"
 #include "runtime/setting_inputs.h"
-#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 namespace {

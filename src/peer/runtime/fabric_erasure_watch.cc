@@ -85,13 +85,13 @@ void FabricErasureWatch::Work(const std::string& name, node::Channel& channel) {
   own.height = channel.private_data()->gathered_to();
   const auto source = std::make_shared<datafolder::ErasureSource>(
       datafolder::ErasureSource{.channel = name,
-                    .organization = parts_.organization,
-                    .store = parts_.store,
-                    .chain = std::make_unique<committer::ValidatedBlocks>(channel.committer()->blocks()),
-                    .height = own.height,
-                    .uses = channel.private_data()->collections(),
-                    .is_new = std::exchange(own.is_new, false),
-                    .checks_expiry = checks_expiry});
+                                .organization = parts_.organization,
+                                .store = parts_.store,
+                                .chain = std::make_unique<committer::ValidatedBlocks>(channel.committer()->blocks()),
+                                .height = own.height,
+                                .uses = channel.private_data()->collections(),
+                                .is_new = std::exchange(own.is_new, false),
+                                .checks_expiry = checks_expiry});
   is_working_ = true;
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk, [step = parts_.step, source] { return step(*source); },
@@ -100,7 +100,8 @@ void FabricErasureWatch::Work(const std::string& name, node::Channel& channel) {
       });
 }
 
-void FabricErasureWatch::Worked(const std::string& name, std::uint64_t purges, base::Result<datafolder::ErasureOutcome> outcome) {
+void FabricErasureWatch::Worked(const std::string& name, std::uint64_t purges,
+                                base::Result<datafolder::ErasureOutcome> outcome) {
   is_working_ = false;
   const auto found = channels_.find(name);
   if (found == channels_.end() || found->second.is_new) return;

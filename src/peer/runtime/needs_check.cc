@@ -6,14 +6,14 @@
 #include <system_error>
 #include <utility>
 
-#include "launching/service_package.h"
-#include "node/channels/declarations.h"
-#include "os/read_file.h"
-#include "runtime/real_peer.h"
 #include "datafolder/left_out_channels.h"
 #include "datafolder/takeover/fabric_needs.h"
 #include "datafolder/takeover/fabric_snapshots.h"
 #include "datafolder/takeover/take_over_check.h"
+#include "launching/service_package.h"
+#include "node/channels/declarations.h"
+#include "os/read_file.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::runtime {
 

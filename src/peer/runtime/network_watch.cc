@@ -83,9 +83,9 @@ class NetworkWatch::Look {
       name->second = NameOf(known ? known->identity : base::Bytes(), member.endpoint);
     }
     webui::Peer description{.name = name->second,
-                           .organization = member.organization,
-                           .endpoint = member.endpoint,
-                           .id = member.pki_id.ToHex().substr(0, 12)};
+                            .organization = member.organization,
+                            .endpoint = member.endpoint,
+                            .id = member.pki_id.ToHex().substr(0, 12)};
     if (peer_.node()->arrival_survey().IsForeign(member.pki_id)) description.kind = webui::PeerKind::kFabric;
     if (const auto found = peers_.find(member.pki_id); found != peers_.end()) {
       record_.SetPeer(found->second, std::move(description));

@@ -6,14 +6,14 @@
 #include <utility>
 
 #include "channel/config_update.h"
+#include "datafolder/left_out_channels.h"
+#include "datafolder/snapshot_ledger.h"
 #include "delivery/orderer_endpoints.h"
 #include "msp/block.h"
 #include "msp/pem.h"
 #include "node/join_message.h"
 #include "node/settings/config_channel.h"
 #include "rpc/tls.h"
-#include "datafolder/left_out_channels.h"
-#include "datafolder/snapshot_ledger.h"
 
 namespace grapevine::runtime {
 
@@ -90,7 +90,8 @@ class FolderHost final : public node::ChannelHost {
 
   Result<Inventory> ListChannels() override {
     GRAPEVINE_ASSIGN(const auto& names, parts_.data.Channels());
-    GRAPEVINE_ASSIGN(const auto& left_out, datafolder::LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read());
+    GRAPEVINE_ASSIGN(const auto& left_out,
+                     datafolder::LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read());
     Inventory found{.joined = names, .paused = parts_.data.PausedChannels()};
     for (const auto& [name, reason] : left_out) {
       if (parts_.data.HasLedger(name)) continue;
@@ -103,7 +104,7 @@ class FolderHost final : public node::ChannelHost {
   std::string LedgerFolder(const std::string& name) const override { return parts_.data.LedgerFolder(name); }
 
   Result<datafolder::StoredChannel> OpenLedger(const std::string& name, ledger::ChainStart start,
-                                   const ledger::StopAsked& stop_asked) override {
+                                               const ledger::StopAsked& stop_asked) override {
     if (stop_asked) return datafolder::OpenStoredChannelUntil(parts_.data, name, std::move(start), stop_asked);
     return datafolder::OpenStoredChannel(parts_.data, name, std::move(start), parts_.stop);
   }
@@ -126,9 +127,9 @@ class FolderHost final : public node::ChannelHost {
 
   Job<Draft> CopySnapshot(std::string&& folder, const std::vector<std::string>& running) override {
     datafolder::SnapshotTaker taker{.organization = parts_.configuration.organization,
-                        .chains = parts_.data.chains_folder(),
-                        .channels = running,  // the others are found out later
-                        .database = {}};
+                                    .chains = parts_.data.chains_folder(),
+                                    .channels = running,  // the others are found out later
+                                    .database = {}};
     if (parts_.configuration.validation.enabled) {
       taker.database = node::StateDatabaseOf(parts_.configuration);
     }
@@ -147,8 +148,8 @@ class FolderHost final : public node::ChannelHost {
     return ReadJoinedName(block, parts_.configuration.organization, relatives);
   }
 
-  Result<msp::ChannelConfigPtr> Trust(const std::string& name, const datafolder::StoredChannel& stored, Relatives relatives,
-                                      msp::MspMessageCrypto* crypto) override {
+  Result<msp::ChannelConfigPtr> Trust(const std::string& name, const datafolder::StoredChannel& stored,
+                                      Relatives relatives, msp::MspMessageCrypto* crypto) override {
     const auto config = stored.ReadConfig(relatives);
     if (!config) return base::Wrap(config.error(), "its newest configuration cannot be applied");
     return Use(name, *config, crypto);

@@ -8,6 +8,8 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/stored_channel.h"
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
@@ -15,8 +17,6 @@
 #include "node/incarnation.h"
 #include "runtime/peer_tls.h"
 #include "runtime/real_peer.h"
-#include "datafolder/data_folder.h"
-#include "datafolder/stored_channel.h"
 
 namespace grapevine::runtime {
 

@@ -21,6 +21,8 @@
 #include "config/check.h"
 #include "config/value.h"
 #include "crypto/keys.h"
+#include "datafolder/data_folder_check.h"
+#include "datafolder/takeover/take_over_check.h"
 #include "launching/chaincode_host.h"
 #include "launching/docker/docker_client.h"
 #include "msp/certificate.h"
@@ -32,8 +34,6 @@
 #include "runtime/peer_files.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
-#include "datafolder/data_folder_check.h"
-#include "datafolder/takeover/take_over_check.h"
 
 namespace grapevine::runtime {
 namespace {

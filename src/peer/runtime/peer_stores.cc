@@ -20,7 +20,8 @@ struct StoreInbox {
 };
 
 bool IsValidated(node::Channel& channel) {
-  return channel.committer() != nullptr && channel.committer()->work_state() != committer::CommitterState::kNotValidated;
+  return channel.committer() != nullptr &&
+         channel.committer()->work_state() != committer::CommitterState::kNotValidated;
 }
 
 std::vector<std::string> RelayedChannelsOf(RealPeer& peer) {

@@ -17,6 +17,10 @@
 #include "base/files.h"
 #include "base/io_loop.h"
 #include "config/configuration.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/snapshot_ledger.h"
+#include "datafolder/snapshot_maker.h"
+#include "datafolder/stored_channel.h"
 #include "launching/chaincode_host.h"
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
@@ -33,10 +37,6 @@
 #include "runtime/peer.h"
 #include "runtime/peer_files.h"
 #include "runtime/peer_tls.h"
-#include "datafolder/data_folder.h"
-#include "datafolder/snapshot_ledger.h"
-#include "datafolder/snapshot_maker.h"
-#include "datafolder/stored_channel.h"
 
 namespace grapevine::node {
 class Declarations;

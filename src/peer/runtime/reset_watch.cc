@@ -8,9 +8,9 @@
 #include <limits>
 
 #include "committer/committer.h"
+#include "datafolder/data_folder.h"
 #include "node/incarnation.h"
 #include "runtime/real_peer.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::runtime {
 

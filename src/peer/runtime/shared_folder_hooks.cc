@@ -1,13 +1,14 @@
-// Connects a folder that is shared with Fabric's peer to a running peer. The library `datafolder` does not know that peer.
+// Connects a folder that is shared with Fabric's peer to a running peer. The library `datafolder` does not know that
+// peer.
 #include <map>
 #include <memory>
 #include <stop_token>
 #include <string>
 #include <utility>
 
-#include "runtime/real_peer.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/way_back.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::datafolder {
 
@@ -25,7 +26,8 @@ void SharedFolder::Attach(runtime::RealPeerHooks& hooks) {
   // The hook owns the indexes, because a peer keeps its hooks until its last job has ended.
   // A peer that reopens its channels has ended their jobs, and passes a new stop token.
   using Indexes = std::map<std::string, std::pair<std::stop_token, std::unique_ptr<base::KeyValueIndex>>>;
-  hooks.private_data = [this, source_of, indexes = std::make_shared<Indexes>()](const runtime::ChannelStorage& storage) {
+  hooks.private_data = [this, source_of,
+                        indexes = std::make_shared<Indexes>()](const runtime::ChannelStorage& storage) {
     auto& [stop, index] = (*indexes)[storage.channel];
     if (index == nullptr || stop != storage.stop) index = way_back_->Wrap(storage.channel, source_of(storage));
     stop = storage.stop;

@@ -7,8 +7,8 @@
 
 #include "base/bytes.h"
 #include "base/handle.h"
-#include "delivery/orderer_sources.h"
 #include "committer/channel_directory.h"
+#include "delivery/orderer_sources.h"
 #include "msp/channel_config.h"
 #include "services/done.h"
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/environment.h"
-#include "endorsement/known_creators.h"
 #include "committer/channel_view.h"
+#include "endorsement/known_creators.h"
 #include "msp/policy.h"
 #include "msp/proof_turns.h"
 #include "services/turns.h"

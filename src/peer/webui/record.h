@@ -101,9 +101,9 @@ enum class PeerState { kUnknown, kAlive, kDead, kStopped, kUnreachable };
 // A peer's progress in a channel. A height of 0 means that it has not joined the channel.
 struct Progress {
   std::uint64_t height = 0;
-  std::uint64_t validated = 0;   // the number of validated blocks, or 0 if unknown
-  std::uint64_t missing = 0;  // private write sets that it is still fetching
-  bool leader = false;        // pulls from the ordering service for its organisation
+  std::uint64_t validated = 0;  // the number of validated blocks, or 0 if unknown
+  std::uint64_t missing = 0;    // private write sets that it is still fetching
+  bool leader = false;          // pulls from the ordering service for its organisation
   bool operator==(const Progress&) const = default;
 };
 

@@ -285,7 +285,7 @@ class WorkerPool::State {
   WorkQueue queue_;
   Crew workers_{"worker"};
   Crew validates_{"worker-validate",
-               10};  // a tenth of a processor is left to them where another thread uses it all the time
+                  10};  // a tenth of a processor is left to them where another thread uses it all the time
   // Handshakes have timeouts, so they keep a third of a processor that another thread uses all the time.
   Crew handshakers_{"worker-tls", 3};
   Crew resolvers_{"worker-dns"};

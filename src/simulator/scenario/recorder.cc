@@ -92,7 +92,8 @@ void Recorder::Committed(MachineIndex peer, const std::string& channel, std::uin
 void Recorder::Brought(MachineIndex from, MachineIndex to, const std::string& channel, std::uint64_t number,
                        webui::Way way) {
   if (to != kStranger && stage_.machines()[to].peer && stage_.machines()[to].peer->height(channel) <= number) {
-    bringers_.try_emplace({to, channel, number}, Bringer{.from = from == kStranger ? webui::kNobody : from, .way = way});
+    bringers_.try_emplace({to, channel, number},
+                          Bringer{.from = from == kStranger ? webui::kNobody : from, .way = way});
   }
 }
 
@@ -152,8 +153,8 @@ void Recorder::Happened(const Event& event) {
   const std::string yaml = ToYaml(described);
   const std::size_t begin = yaml.find(", ") + 2;
   webui::Event fault{.text = yaml.substr(begin, yaml.size() - begin - 1),
-                    .is_fault = true,
-                    .lasts = event.lasts.value_or(base::Duration::zero())};
+                     .is_fault = true,
+                     .lasts = event.lasts.value_or(base::Duration::zero())};
   const auto machine = std::ranges::find(stage_.machines(), event.who.empty() ? std::string() : event.who.front(),
                                          &Stage::Machine::name);
   if (event.who.size() == 1 && machine != stage_.machines().end()) {

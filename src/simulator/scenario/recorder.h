@@ -53,7 +53,7 @@ class Recorder final : public Meter {
   std::size_t looks_ = 0;
   std::map<std::string, MachineIndex> by_endpoint_;
   std::map<std::string, webui::Traffic> traffic_;  // by type
-  Streams streams_;                               // open ones
+  Streams streams_;                                // open ones
   // The peer that first sent each block to each machine.
   std::map<std::tuple<MachineIndex, std::string, std::uint64_t>, Bringer> bringers_;
 };

@@ -197,7 +197,8 @@ class OneRun {
   TrafficMeter traffic_{stage_};
   NeighbourMeter neighbours_{stage_};
   CallMeter calls_{stage_, [this](const ClientCall& call) {
-                     List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, webui::Severity::kWarning);
+                     List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)},
+                          webui::Severity::kWarning);
                    }};
   std::unique_ptr<Recorder> recorder_;  // null: nobody wants a record
   std::vector<Meter*> meters_ = {

@@ -46,7 +46,7 @@ struct Outcome {
 };
 
 struct RunOptions {
-  std::function<bool()> stop{};    // asked every virtual tenth of a second; true interrupts the run
+  std::function<bool()> stop{};     // asked every virtual tenth of a second; true interrupts the run
   webui::Record* record = nullptr;  // an empty record that the run fills, for the page
 };
 

@@ -110,7 +110,8 @@ class Stage {
     const Channel* description = nullptr;
     std::unique_ptr<simulation::OrderedChain> chain;
     node::AppliedConfiguration configuration;
-    std::vector<std::string> private_members;  // organisations that get private data; none: transactions are not validated
+    std::vector<std::string>
+        private_members;  // organisations that get private data; none: transactions are not validated
     std::unique_ptr<TransactionMaker> transactions;  // null: likewise
     std::unique_ptr<Application> application;        // null without `privateData`
     std::vector<std::string> batch;                  // the clients' transactions for the next block

@@ -16,7 +16,8 @@ class StateMeter final : public Meter {
  public:
   using Meter::Meter;
 
-  // Every peer that runs and reaches the others has validated every block, and has the private data that it should have.
+  // Every peer that runs and reaches the others has validated every block, and has the private data that it should
+  // have.
   bool AllIsValidated() const;
 
   void LookClosely() override;
@@ -25,7 +26,7 @@ class StateMeter final : public Meter {
  private:
   struct Standing {
     std::uint64_t unvalidated = 0;  // blocks
-    std::uint64_t missing = 0;   // private sets
+    std::uint64_t missing = 0;      // private sets
   };
   static Standing StandingOf(const Stage::ChainState& state, node::Channel& peer, bool is_member);
   // Visits each peer in each channel whose transactions are validated.

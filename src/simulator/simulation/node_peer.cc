@@ -107,7 +107,8 @@ class NodePeer::Storage final : public node::ChannelHost {
     };
     setup.private_data = peer_.private_data_.get();
     if (channel.validates) setup.state = &peer_.states_.try_emplace(name, peer_.disk_, "state/" + name).first->second;
-    if (const auto& view_state = peer_.options_.view_state) setup.state_view = [&view_state, &of = setup.ledger] { return view_state(of); };
+    if (const auto& view_state = peer_.options_.view_state)
+      setup.state_view = [&view_state, &of = setup.ledger] { return view_state(of); };
     auto joined = node.JoinChannel(std::move(setup));
     if (peer_.options_.is_fabric) peer_.AddModel(channel);
     return joined;

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "client/printable.h"
 #include "admin/admin_protocol.h"
+#include "client/printable.h"
 
 namespace grapevine::tools {
 

@@ -10,25 +10,25 @@
 #include <ranges>
 #include <utility>
 
-#include "base/access_table.h"
-#include "base/ascii.h"
-#include "base/base64.h"
 #include "admin/admin_call.h"
 #include "admin/admin_protocol.h"
 #include "admin/admin_report.h"
-#include "client/decoding/conflict_explainer.h"
 #include "admin/private_data_report.h"
 #include "admin/relay_report.h"
 #include "admin/stalled_siblings.h"
+#include "base/access_table.h"
+#include "base/ascii.h"
+#include "base/base64.h"
+#include "client/decoding/conflict_explainer.h"
 #include "client/decoding/state_report.h"
 #include "client/decoding/transaction_report.h"
+#include "datafolder/snapshot_maker.h"
 #include "msp/block.h"
 #include "node/channels/channel_table.h"
 #include "node/settings/config_channel.h"
 #include "rpc/server.h"
 #include "runtime/fabric_erasure_watch.h"
 #include "services/queries/direct_query.h"
-#include "datafolder/snapshot_maker.h"
 
 namespace grapevine::tools {
 
@@ -322,8 +322,9 @@ void AdminService::Query(const CallPtr& call) {
     query.max_rows = std::clamp<std::size_t>(limit.get<std::size_t>(), 1, services::kMaxDirectQueryRows);
   }
   if (const auto* chaincodes = peer_.FindChaincodes(channel)) query.indexes = chaincodes->FindIndexes(query.chaincode);
-  AnswerFromState(call, channel,
-                  [query](const committer::ValidatedBlocks& blocks) { return services::RunDirectQuery(blocks, query); });
+  AnswerFromState(call, channel, [query](const committer::ValidatedBlocks& blocks) {
+    return services::RunDirectQuery(blocks, query);
+  });
 }
 
 void AdminService::PrivateData(const CallPtr& call) {
@@ -368,9 +369,9 @@ void AdminService::AcceptLoss(const CallPtr& call) {
 
 void AdminService::Snapshot(const CallPtr& call) {
   datafolder::SnapshotOrder order{.channel = TextOf(*call, "channel"),
-                               .database = node::StateDatabaseOf(peer_.configuration()),
-                               .folder = TextOf(*call, "folder"),
-                               .root = config::SnapshotsFolder(peer_.configuration())};
+                                  .database = node::StateDatabaseOf(peer_.configuration()),
+                                  .folder = TextOf(*call, "folder"),
+                                  .root = config::SnapshotsFolder(peer_.configuration())};
   const std::string channel = order.channel;
   AnswerFromState(
       call, channel,

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "admin/transaction_feed.h"
 #include "base/io_loop.h"
 #include "base/transport.h"
-#include "admin/transaction_feed.h"
 #include "runtime/real_peer.h"
 
 namespace grapevine::rpc {

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/utc_time.h"
 #include "admin/admin_report.h"
+#include "base/utc_time.h"
 #include "privatestore/reading/completeness.h"
 #include "privatestore/sets/collection_policy.h"
 #include "privatestore/store/query_guard.h"

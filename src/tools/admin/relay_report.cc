@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "admin/admin_report.h"
 #include "config/check.h"
 #include "delivery/orderer_endpoints.h"
-#include "admin/admin_report.h"
 #include "msp/certificate.h"
 #include "runtime/server_certificate.h"
 

@@ -83,12 +83,14 @@ void TransactionFeed::Go(std::uint64_t id) {
   }
   waiting.growth.Reset();
   waiting.is_reading = true;
-  waiting.read = (*committer)->Read(
-      [question = waiting.question, bounds = config_.bounds,
-       end = std::min((*committer)->first_disputed(), (*committer)->shown().height)](const committer::ValidatedBlocks& blocks) {
-        return ReadTransactionLines(blocks.Until(end), question, bounds);
-      },
-      [this, id](const Result<FeedLines>& lines) { End(id, lines); });
+  waiting.read = (*committer)
+                     ->Read(
+                         [question = waiting.question, bounds = config_.bounds,
+                          end = std::min((*committer)->first_disputed(), (*committer)->shown().height)](
+                             const committer::ValidatedBlocks& blocks) {
+                           return ReadTransactionLines(blocks.Until(end), question, bounds);
+                         },
+                         [this, id](const Result<FeedLines>& lines) { End(id, lines); });
 }
 
 void TransactionFeed::End(std::uint64_t id, const Result<FeedLines>& lines) {

@@ -9,14 +9,14 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "cli/subcommands.h"
 #include "admin/admin_protocol.h"
-#include "os/folder_owner.h"
-#include "os/posix_files.h"
-#include "runtime/configuration_file.h"
+#include "cli/subcommands.h"
 #include "datafolder/backup/backup.h"
 #include "datafolder/backup/backup_folder.h"
 #include "datafolder/takeover/shared_folder.h"
+#include "os/folder_owner.h"
+#include "os/posix_files.h"
+#include "runtime/configuration_file.h"
 
 namespace grapevine::tools {
 

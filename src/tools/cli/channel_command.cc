@@ -8,12 +8,12 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "admin/admin_protocol.h"
+#include "admin/admin_report.h"
 #include "cli/ledger_source.h"
 #include "cli/reconfig/commands.h"
 #include "cli/subcommands.h"
 #include "client/printable.h"
-#include "admin/admin_protocol.h"
-#include "admin/admin_report.h"
 #include "os/read_file.h"
 
 namespace grapevine::tools {

@@ -14,6 +14,8 @@
 #include "client/printable.h"
 #include "config/check.h"
 #include "config/value.h"
+#include "datafolder/disk_space.h"
+#include "datafolder/takeover/take_over_check.h"
 #include "os/event_loop.h"
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
@@ -24,8 +26,6 @@
 #include "runtime/needs_check.h"
 #include "runtime/peer_check.h"
 #include "runtime/setting_inputs.h"
-#include "datafolder/disk_space.h"
-#include "datafolder/takeover/take_over_check.h"
 
 namespace grapevine::tools {
 namespace {

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "admin/admin_protocol.h"
 #include "cli/peer_choice.h"
 #include "client/printable.h"
-#include "admin/admin_protocol.h"
 
 namespace grapevine::tools {
 

@@ -8,9 +8,9 @@
 #include <ostream>
 #include <string>
 
+#include "admin/admin_client.h"
 #include "base/result.h"
 #include "client/printable.h"
-#include "admin/admin_client.h"
 
 namespace CLI {  // NOLINT: CLI11's name
 class App;

@@ -4,12 +4,12 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "cli/client_choice.h"
-#include "cli/init_command.h"
-#include "cli/subcommands.h"
 #include "base/ascii.h"
 #include "base/duration.h"
 #include "base/escaping.h"
+#include "cli/client_choice.h"
+#include "cli/init_command.h"
+#include "cli/subcommands.h"
 #include "client/printable.h"
 #include "dev/check/findings.h"
 #include "dev/coverage.h"

@@ -5,9 +5,9 @@
 #include <csignal>
 #include <nlohmann/json.hpp>
 
+#include "base/access_table.h"
 #include "cli/client_choice.h"
 #include "cli/subcommands.h"
-#include "base/access_table.h"
 #include "client/remote_ledger.h"
 #include "dev/page/page_routes.h"
 #include "os/signal_watch.h"

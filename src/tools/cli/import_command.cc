@@ -5,12 +5,12 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/subcommands.h"
+#include "datafolder/takeover/fabric_import.h"
+#include "datafolder/takeover/preparation_lock.h"
 #include "operations/log_output.h"
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "runtime/configuration_file.h"
-#include "datafolder/takeover/fabric_import.h"
-#include "datafolder/takeover/preparation_lock.h"
 
 namespace grapevine::tools {
 namespace {
@@ -67,11 +67,11 @@ base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
   runtime::PosixFileSystem files;
   runtime::LogOutput progress;  // on standard error
   const datafolder::ImportControl control{.log = {&progress, "import"},
-                                       .snapshots_folder = configuration.snapshots_folder,
-                                       .compress = configuration.blocks.compress};
+                                          .snapshots_folder = configuration.snapshots_folder,
+                                          .compress = configuration.blocks.compress};
   const auto claim = datafolder::ClaimDataFolder(configuration.data_folder, control.log);
   GRAPEVINE_ASSIGN(const auto& done, datafolder::ImportFabricFolder(files, options.folder, configuration.data_folder,
-                                                                 configuration.organization, control));
+                                                                    configuration.organization, control));
   (options.json ? PrintImportJson : PrintImport)(done, configuration.data_folder, out);
   return {};
 }

@@ -5,8 +5,8 @@
 #include <ostream>
 #include <string>
 
-#include "cli/command_context.h"
 #include "base/result.h"
+#include "cli/command_context.h"
 #include "project/project_files.h"
 
 namespace grapevine::tools::project {

@@ -10,20 +10,20 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "cli/block_folders.h"
 #include "cli/ledger_audit.h"
 #include "cli/output_end.h"
 #include "cli/subcommands.h"
-#include "base/bytes.h"
 #include "client/printable.h"
 #include "committer/stored_configs.h"
+#include "datafolder/snapshot_ledger.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "ledger/chain_verifier.h"
 #include "ledger/sealed_files.h"
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "os/read_file.h"
-#include "datafolder/snapshot_ledger.h"
-#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::tools {
 namespace {

@@ -15,8 +15,8 @@ struct LedgerOptions {
   bool couchdb = false;
 };
 
-// Validates every transaction again and names the first difference from what the ledger says. Returns 0, or 1 if there is
-// one or the files cannot be read.
+// Validates every transaction again and names the first difference from what the ledger says. Returns 0, or 1 if there
+// is one or the files cannot be read.
 int RunLedgerAudit(const LedgerOptions& options, std::ostream& out, std::ostream& err);
 
 }  // namespace grapevine::tools

@@ -4,15 +4,15 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "cli/subcommands.h"
+#include "admin/admin_protocol.h"
+#include "admin/moved_socket.h"
 #include "base/ascii.h"
 #include "base/base64.h"
-#include "client/remote_ledger.h"
-#include "admin/admin_protocol.h"
+#include "cli/subcommands.h"
 #include "client/decoding/conflict_explainer.h"
-#include "admin/moved_socket.h"
 #include "client/decoding/state_report.h"
 #include "client/decoding/transaction_report.h"
+#include "client/remote_ledger.h"
 
 namespace grapevine::tools {
 

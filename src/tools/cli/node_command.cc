@@ -7,12 +7,12 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "admin/admin_protocol.h"
+#include "admin/admin_report.h"
 #include "cli/check_command.h"
 #include "cli/node_start.h"
 #include "cli/subcommands.h"
 #include "client/printable.h"
-#include "admin/admin_protocol.h"
-#include "admin/admin_report.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::tools {

@@ -18,13 +18,20 @@
 #include <utility>
 #include <vector>
 
+#include "admin/admin_report.h"
+#include "admin/hosted_peer.h"
 #include "cli/command_line.h"
 #include "client/printable.h"
 #include "config/check.h"
 #include "database/storage_memory.h"
 #include "database/storage_trimmer.h"
-#include "admin/admin_report.h"
-#include "admin/hosted_peer.h"
+#include "datafolder/disk_space.h"
+#include "datafolder/folder_rights.h"
+#include "datafolder/takeover/linked_blocks.h"
+#include "datafolder/takeover/preparation_lock.h"
+#include "datafolder/takeover/restored_blocks.h"
+#include "datafolder/takeover/shared_folder.h"
+#include "datafolder/takeover/take_over_check.h"
 #include "node/settings/memory_budget.h"
 #include "operations/log_output.h"
 #include "operations/process_metrics.h"
@@ -47,13 +54,6 @@
 #include "runtime/startup_endpoint.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
-#include "datafolder/disk_space.h"
-#include "datafolder/folder_rights.h"
-#include "datafolder/takeover/linked_blocks.h"
-#include "datafolder/takeover/preparation_lock.h"
-#include "datafolder/takeover/restored_blocks.h"
-#include "datafolder/takeover/shared_folder.h"
-#include "datafolder/takeover/take_over_check.h"
 #include "validation/known_identities.h"
 
 namespace grapevine::tools {
@@ -243,8 +243,8 @@ class NodeProcess {
     // A running Fabric peer keeps the folder as it is, since this start will fail.
     const std::string& whole = shared.empty() ? own : shared;
     if (!datafolder::IsFabricPeerRunning(whole)) datafolder::CloseStoresToOthers(whole, log_);
-    auto done =
-        datafolder::CopyLinkedBlocks(file_system_, configuration_.data_folder, {.log = log_, .stop_asked = IsStopPending});
+    auto done = datafolder::CopyLinkedBlocks(file_system_, configuration_.data_folder,
+                                             {.log = log_, .stop_asked = IsStopPending});
     if (done && !shared.empty())
       done = datafolder::AdoptRestoredBlocks(file_system_, shared, configuration_.data_folder, log_);
     return done ? TakeOver() : done;
@@ -262,9 +262,9 @@ class NodeProcess {
 
   Result<void> TakeOver() {
     if (configuration_.shared_folder.empty()) return {};
-    auto shared =
-        datafolder::SharedFolder::TakeOver(file_system_, configuration_.shared_folder, configuration_.organization, log_,
-                                        IsStopPending, configuration_.snapshots_folder, configuration_.blocks.compress);
+    auto shared = datafolder::SharedFolder::TakeOver(file_system_, configuration_.shared_folder,
+                                                     configuration_.organization, log_, IsStopPending,
+                                                     configuration_.snapshots_folder, configuration_.blocks.compress);
     if (!shared) return std::unexpected(shared.error());
     (*shared)->Attach(hooks_);
     giving_back_ = base::Handle([this, folder = std::move(*shared)] { given_back_ = folder->GiveBack(); });

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "cli/subcommands.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "runtime/configuration_file.h"
-#include "datafolder/data_folder.h"
-#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::tools {
 

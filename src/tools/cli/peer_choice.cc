@@ -4,9 +4,9 @@
 #include <optional>
 #include <system_error>
 
+#include "admin/moved_socket.h"
 #include "cli/client_choice.h"
 #include "dev/running_networks.h"
-#include "admin/moved_socket.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::tools {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/command_context.h"
 #include "base/result.h"
+#include "cli/command_context.h"
 
 namespace grapevine::tools {
 

@@ -5,10 +5,10 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/admin_protocol.h"
 #include "cli/subcommands.h"
 #include "cli/text_table.h"
 #include "client/printable.h"
-#include "admin/admin_protocol.h"
 
 namespace grapevine::tools {
 

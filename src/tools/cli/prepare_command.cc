@@ -13,6 +13,10 @@
 #include "cli/subcommands.h"
 #include "client/printable.h"
 #include "database/storage_memory.h"
+#include "datafolder/data_folder_check.h"
+#include "datafolder/takeover/fabric_needs.h"
+#include "datafolder/takeover/preparation.h"
+#include "datafolder/takeover/preparation_lock.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"
 #include "os/folder_owner.h"
@@ -21,10 +25,6 @@
 #include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
 #include "runtime/needs_check.h"
-#include "datafolder/data_folder_check.h"
-#include "datafolder/takeover/fabric_needs.h"
-#include "datafolder/takeover/preparation.h"
-#include "datafolder/takeover/preparation_lock.h"
 
 namespace grapevine::tools {
 namespace {

@@ -8,11 +8,11 @@
 #include <optional>
 #include <utility>
 
+#include "admin/admin_protocol.h"
 #include "cli/peer_choice.h"
 #include "cli/subcommands.h"
 #include "cli/text_table.h"
 #include "client/printable.h"
-#include "admin/admin_protocol.h"
 
 namespace grapevine::tools {
 

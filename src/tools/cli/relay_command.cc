@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "admin/admin_protocol.h"
 #include "cli/subcommands.h"
 #include "client/printable.h"
-#include "admin/admin_protocol.h"
 
 namespace grapevine::tools {
 

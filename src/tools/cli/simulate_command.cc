@@ -10,12 +10,12 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "base/ascii.h"
 #include "cli/output_end.h"
 #include "cli/seed_sweep.h"
 #include "cli/simulate_report.h"
 #include "cli/subcommands.h"
 #include "cli/text_table.h"
-#include "base/ascii.h"
 #include "client/printable.h"
 #include "encoding/decode.h"
 #include "os/processors.h"

@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "admin/admin_protocol.h"
 #include "cli/subcommands.h"
 #include "client/printable.h"
-#include "admin/admin_protocol.h"
 
 namespace grapevine::tools {
 

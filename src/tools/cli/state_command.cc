@@ -12,15 +12,15 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
+#include "admin/admin_protocol.h"
+#include "base/base64.h"
 #include "cli/ledger_source.h"
 #include "cli/subcommands.h"
-#include "base/base64.h"
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
 #include "dev/control/state_file.h"
 #include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
-#include "admin/admin_protocol.h"
 
 namespace grapevine::tools {
 

@@ -9,12 +9,12 @@
 #include <utility>
 #include <vector>
 
+#include "admin/admin_protocol.h"
 #include "cli/ledger_source.h"
 #include "cli/output_end.h"
 #include "cli/subcommands.h"
-#include "client/printable.h"
-#include "admin/admin_protocol.h"
 #include "client/decoding/transaction_lines.h"
+#include "client/printable.h"
 
 namespace grapevine::tools {
 

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/subcommands.h"
 #include "base/result.h"
+#include "cli/subcommands.h"
 #include "ledger/block.h"
 #include "testnet/assets.h"
 #include "testnet/block_maker.h"

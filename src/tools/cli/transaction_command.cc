@@ -8,14 +8,14 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "admin/admin_protocol.h"
 #include "cli/ledger_source.h"
 #include "cli/subcommands.h"
+#include "client/decoding/transaction_decoder.h"
 #include "client/printable.h"
 #include "dev/calls/call.h"
 #include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
-#include "admin/admin_protocol.h"
-#include "client/decoding/transaction_decoder.h"
 
 namespace grapevine::tools {
 

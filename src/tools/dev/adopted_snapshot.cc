@@ -3,12 +3,12 @@
 #include <functional>
 #include <utility>
 
-#include "common/common.pb.h"
-#include "crypto/hash.h"
-#include "dev/dev_files.h"
 #include "committer/snapshot_reader.h"
 #include "committer/snapshot_state_writer.h"
 #include "committer/snapshot_writer.h"
+#include "common/common.pb.h"
+#include "crypto/hash.h"
+#include "dev/dev_files.h"
 #include "ledger/varint.h"
 #include "msp/block.h"
 #include "privatestore/sets/private_set.h"
@@ -190,7 +190,7 @@ Result<void> ImportApprovals(const AdoptedSnapshot& adopted, const std::string& 
                              const std::string& channel, base::KeyValueIndex& store) {
   if (adopted.approvals.empty()) return {};
   const privatestore::SetPlace place{adopted.number, 0, std::string(validation::kLifecycleNamespace),
-                                    ImplicitCollectionOf(organization)};
+                                     ImplicitCollectionOf(organization)};
   base::IndexBatch batch;
   privatestore::ImportedSets(store, channel).Add(place, adopted.approvals, batch);
   return store.Write(batch, /*sync=*/true);

@@ -123,13 +123,13 @@ Result<void> DevNodes::StartOrderer() {
   const testnet::Organization& organization = world_.keys.organizations.at(node.msp_id);
   const testnet::Member& member = world_.keys.Of(node);
   standalone::OrdererOptions options{.msp_id = node.msp_id,
-                                  .msp = testnet::LocalMspFolder(organization, member),
-                                  .listen_address = world_.plan.Listening(node.port),
-                                  .admin_listen_address = world_.plan.Listening(world_.plan.orderer_admin_port),
-                                  .data_folder = world_.layout.Node(node.name) + "/data",
-                                  .block_time = options_.block_time,
-                                  .is_hurried = [this] { return is_hurried_; },
-                                  .is_held = [this] { return holds_blocks_; }};
+                                     .msp = testnet::LocalMspFolder(organization, member),
+                                     .listen_address = world_.plan.Listening(node.port),
+                                     .admin_listen_address = world_.plan.Listening(world_.plan.orderer_admin_port),
+                                     .data_folder = world_.layout.Node(node.name) + "/data",
+                                     .block_time = options_.block_time,
+                                     .is_hurried = [this] { return is_hurried_; },
+                                     .is_held = [this] { return holds_blocks_; }};
   if (world_.plan.has_tls) {
     options.tls_certificate = member.tls_certificate;
     options.tls_key = member.tls_key.PrivatePem();

@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "admin/hosted_peer.h"
 #include "dev/calls/peer_tap.h"
 #include "dev/control/kept_streams.h"
 #include "dev/dev_log.h"
 #include "dev/dev_world.h"
 #include "dev/plan_corrections.h"
-#include "admin/hosted_peer.h"
 #include "standalone/orderer.h"
 
 namespace grapevine::tools {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "crypto/hash.h"
+#include "datafolder/data_folder.h"
 #include "dev/adopted_snapshot.h"
 #include "dev/dev_addresses.h"
 #include "dev/dev_channels.h"
@@ -14,7 +15,6 @@
 #include "dev/stored_plan.h"
 #include "os/read_file.h"
 #include "project/yaml_tree.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::tools {
 
@@ -133,7 +133,8 @@ Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSet
 
 Result<void> CheckFlags(const DevWishes& wishes) {
   for (const std::string& name : wishes.channels) {
-    if (!datafolder::IsChannelName(name)) return Fail(ErrorCode::kInvalid, "--channel '{}': {}", name, kChannelNameRule);
+    if (!datafolder::IsChannelName(name))
+      return Fail(ErrorCode::kInvalid, "--channel '{}': {}", name, kChannelNameRule);
     if (std::ranges::count(wishes.channels, name) > 1)
       return Fail(ErrorCode::kInvalid, "--channel {} is given twice", name);
   }

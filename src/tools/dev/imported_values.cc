@@ -1,8 +1,8 @@
 #include "dev/imported_values.h"
 
+#include "datafolder/data_folder.h"
 #include "node/channel.h"
 #include "privatestore/store/imported_sets.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::tools {
 

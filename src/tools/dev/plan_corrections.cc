@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "dev/calls/remedies.h"
 #include "datafolder/data_folder.h"
+#include "dev/calls/remedies.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::tools {

@@ -15,12 +15,12 @@
 #include "base/ascii.h"
 #include "client/collections_file.h"
 #include "client/printable.h"
+#include "datafolder/data_folder.h"
 #include "dev/chaincode_choice.h"
 #include "dev/check/findings.h"
 #include "dev/planned_identities.h"
 #include "project/names.h"
 #include "project/yaml_tree.h"
-#include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::tools {

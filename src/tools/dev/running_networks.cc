@@ -20,13 +20,13 @@
 #include <tuple>
 #include <vector>
 
+#include "admin/admin_client.h"
 #include "base/ascii.h"
 #include "base/escaping.h"
 #include "client/printable.h"
 #include "dev/dev_files.h"
 #include "dev/dev_protocol.h"
 #include "dev/stored_plan.h"
-#include "admin/admin_client.h"
 #include "os/read_file.h"
 #include "os/remove_folder.h"
 

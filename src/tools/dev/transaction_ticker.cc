@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "client/printable.h"
-#include "dev/calls/shown_text.h"
 #include "client/decoding/conflict_explainer.h"
 #include "client/decoding/policy_explainer.h"
 #include "client/decoding/transaction_report.h"
+#include "client/printable.h"
+#include "dev/calls/shown_text.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "validation/transaction.h"

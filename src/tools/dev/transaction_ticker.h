@@ -6,8 +6,8 @@
 #include <ostream>
 #include <string>
 
-#include "dev/calls/call_log.h"
 #include "committer/committer.h"
+#include "dev/calls/call_log.h"
 
 namespace grapevine::tools {
 
@@ -17,8 +17,8 @@ class TransactionTicker {
  public:
   enum class Shown : std::uint8_t { kAll, kInvalid };
 
-  // `find` returns the committer, or null while there is none. `calls` and `terminal` must outlive the ticker. Each line
-  // begins with `prefix`.
+  // `find` returns the committer, or null while there is none. `calls` and `terminal` must outlive the ticker. Each
+  // line begins with `prefix`.
   TransactionTicker(std::function<committer::Committer*()> find, const std::string& channel, CallLog& calls,
                     std::ostream& terminal, Shown shown, std::string prefix);
   TransactionTicker(const TransactionTicker&) = delete;

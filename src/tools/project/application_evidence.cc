@@ -6,9 +6,9 @@
 #include <tuple>
 
 #include "base/ascii.h"
+#include "datafolder/data_folder.h"
 #include "project/names.h"
 #include "project/source_tokens.h"
-#include "datafolder/data_folder.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::tools::project {

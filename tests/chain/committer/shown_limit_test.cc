@@ -17,7 +17,7 @@ struct LateBlocksWorld : testing::CommitterWorld {
   void Begin() {
     if (!Start()) return;
     committer->ShowAfter([this](std::uint64_t, std::uint64_t end) { return end > first_late; },
-                        [](std::uint64_t, base::SteadyTime since) { return since + std::chrono::hours(1); });
+                         [](std::uint64_t, base::SteadyTime since) { return since + std::chrono::hours(1); });
     Settle();
   }
   void Settle() { scheduler.RunFor(std::chrono::seconds(3)); }

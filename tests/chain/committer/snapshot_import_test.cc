@@ -17,8 +17,8 @@
 namespace grapevine::committer {
 namespace {
 
-using testing::FilesIn;
 using testing::CommitterWorld;
+using testing::FilesIn;
 using ::testing::HasSubstr;
 using testing::RecordedSnapshot;
 

@@ -11,8 +11,8 @@
 namespace grapevine::committer {
 namespace {
 
-using testing::FilesIn;
 using testing::CommitterWorld;
+using testing::FilesIn;
 using testing::RecordedSnapshot;
 
 class SnapshotWriterTest : public ::testing::TestWithParam<std::string> {};
@@ -23,7 +23,8 @@ TEST_P(SnapshotWriterTest, WritesWhatFabricsPeersWrite) {
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
   ASSERT_TRUE(world.disk.MakeFolder("snapshot"));
-  const auto info = WriteSnapshot(world.disk, "snapshot", "mychannel", world.config.database, world.committer->blocks());
+  const auto info =
+      WriteSnapshot(world.disk, "snapshot", "mychannel", world.config.database, world.committer->blocks());
   ASSERT_TRUE(info) << info.error().message;
   EXPECT_EQ(info->last_block + 1, world.golden->blocks().size());
   const auto written = FilesIn(world.disk, "snapshot");
@@ -53,7 +54,7 @@ TEST(SnapshotWriterMomentTest, LeavesOutWhatTheLedgerHasBeyondTheState) {
   world.Commit(5);
   ASSERT_TRUE(world.scheduler.RunUntil([&] { return world.ledger->height() == 25; }, std::chrono::minutes(1)));
   const ValidatedBlocks late(world.ledger->reader(), std::make_shared<OpenState>(world.disk.OpenIndex("state").value()),
-                          20);
+                             20);
   ASSERT_TRUE(world.disk.MakeFolder("second"));
   ASSERT_TRUE(WriteSnapshot(world.disk, "second", "mychannel", world.config.database, late));
   EXPECT_EQ(FilesIn(world.disk, "first"), FilesIn(world.disk, "second"));
@@ -80,7 +81,8 @@ TEST(SnapshotWriterErrorTest, TellsOfAFullDisk) {
   ASSERT_TRUE(world.Reaches(20));
   ASSERT_TRUE(world.disk.MakeFolder("snapshot"));
   world.disk.SetCapacity(0);
-  const auto info = WriteSnapshot(world.disk, "snapshot", "mychannel", world.config.database, world.committer->blocks());
+  const auto info =
+      WriteSnapshot(world.disk, "snapshot", "mychannel", world.config.database, world.committer->blocks());
   ASSERT_FALSE(info);
   EXPECT_EQ(info.error().code, base::ErrorCode::kIo);
 }

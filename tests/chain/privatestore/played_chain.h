@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "committer/empty_state.h"
+#include "committer/state_view.h"
+#include "committer/validated_blocks.h"
 #include "common/common.pb.h"
 #include "crypto/hash.h"
-#include "committer/empty_state.h"
-#include "committer/validated_blocks.h"
-#include "committer/state_view.h"
 #include "ledger/block.h"
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
@@ -43,7 +43,8 @@ class PlayedChain {
     while (validated.metadata().metadata_size() <= static_cast<int>(ledger::kTransactionsFilterSlot)) {
       validated.mutable_metadata()->add_metadata();
     }
-    std::string codes(static_cast<std::size_t>(validated.data().data_size()), static_cast<char>(validation::Code::kValid));
+    std::string codes(static_cast<std::size_t>(validated.data().data_size()),
+                      static_cast<char>(validation::Code::kValid));
     for (const std::size_t index : invalid) codes[index] = static_cast<char>(validation::Code::kReadConflict);
     validated.mutable_metadata()->set_metadata(static_cast<int>(ledger::kTransactionsFilterSlot), codes);
     for (int i = 0; i < validated.data().data_size(); ++i) {

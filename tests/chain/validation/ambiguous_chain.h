@@ -26,7 +26,8 @@ inline std::vector<base::Bytes> ChainWithOtherHashAt(std::uint64_t parting) {
   state::MemoryState memory;
   std::set<std::string, std::less<>> ids;
   ChainValidator validator(memory, state::StateDatabase::kCouchDb,
-                       [&](base::ByteView id, std::uint64_t) -> base::Result<bool> { return ids.contains(id); }, {});
+                           [&](base::ByteView id, std::uint64_t) -> base::Result<bool> { return ids.contains(id); },
+                           {});
   std::vector<base::Bytes> blocks;
   std::string hash;
   for (std::uint64_t number = 0; number <= kAmbiguousBlock + 4; ++number) {

@@ -1,5 +1,5 @@
-// A chain that Fabric peers have validated, recorded in a folder (tests/data/validation/README.md): to be validated again and
-// compared.
+// A chain that Fabric peers have validated, recorded in a folder (tests/data/validation/README.md): to be validated
+// again and compared.
 #pragma once
 
 #include <cstdint>

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "base/read_attempt.h"
+#include "committer/validated_blocks.h"
 #include "endorsement/given_state.h"
 #include "endorsement/recorded_network.h"
 #include "endorsement/state_requests.h"
-#include "committer/validated_blocks.h"
 #include "simulation/simulated_disk.h"
 #include "support/paths.h"
 #include "wire/field_writer.h"
@@ -45,7 +45,8 @@ class AttemptedReadTest : public ::testing::Test {
   const RecordedFamily family_{grapevine::testing::TestData() / "endorsement" / "public"};
   const std::string large_ = std::string(base::ReadAttempt::kMaxBytes + 1, 'v');
   simulation::SimulatedDisk disk_;
-  std::shared_ptr<committer::OpenState> state_ = std::make_shared<committer::OpenState>(disk_.OpenIndex("state").value());
+  std::shared_ptr<committer::OpenState> state_ =
+      std::make_shared<committer::OpenState>(disk_.OpenIndex("state").value());
   std::string payload_;
 };
 

@@ -31,10 +31,11 @@ class GivenState final : public committer::testing::EmptyState {
     });
   }
   base::Result<std::optional<committer::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
-                                                                  base::ByteView key) const override {
+                                                                   base::ByteView key) const override {
     const auto found = private_values.find(key);
-    return found == private_values.end() ? std::nullopt
-                                         : std::optional(committer::PrivateValue{.value = found->second, .version = {}});
+    return found == private_values.end()
+               ? std::nullopt
+               : std::optional(committer::PrivateValue{.value = found->second, .version = {}});
   }
   base::Result<void> ScanPrivate(base::ByteView, base::ByteView, base::ByteView start, base::ByteView end,
                                  const std::function<bool(base::ByteView, base::ByteView)>& visit) const override {

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "committer/index_writer.h"
 #include "database/leveldb_index.h"
 #include "endorsement/rich_query.h"
-#include "committer/index_writer.h"
 #include "query/place.h"
 #include "query/random_json.h"
 #include "simulation/simulated_disk.h"
@@ -30,7 +30,8 @@ using query::testing::RandomJsonValue;
 // A frozen state that counts the values that are read, and may hide its indexes.
 class CountedState final : public committer::ValidatedBlocks {
  public:
-  CountedState(const ValidatedBlocks& frozen, bool shows_indexes) : ValidatedBlocks(frozen), shows_indexes_(shows_indexes) {}
+  CountedState(const ValidatedBlocks& frozen, bool shows_indexes)
+      : ValidatedBlocks(frozen), shows_indexes_(shows_indexes) {}
 
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override {
     ++looked_up;
@@ -102,8 +103,8 @@ class IndexedQueryTest : public ::testing::Test {
     return committer::ValidatedBlocks(no_blocks, state_, 0).AtOneMoment().value();
   }
 
-  IndexedAnswer Ask(const committer::ValidatedBlocks& frozen, bool uses_indexes, const std::string& text, std::size_t max,
-                    const std::string& bookmark = {}) const {
+  IndexedAnswer Ask(const committer::ValidatedBlocks& frozen, bool uses_indexes, const std::string& text,
+                    std::size_t max, const std::string& bookmark = {}) const {
     const auto state = std::make_shared<CountedState>(frozen, uses_indexes);
     Simulation simulation(state, "tx");
     IndexedAnswer answer;

@@ -13,10 +13,10 @@
 
 #include "base/damage_mark.h"
 #include "base/error_cause.h"
+#include "committer/private_cursor.h"
 #include "database/rocksdb_index.h"
 #include "endorsement/rich_query.h"
 #include "endorsement/state_queries.h"
-#include "committer/private_cursor.h"
 #include "privatestore/reading/committed_values.h"
 #include "privatestore/store/compaction.h"
 #include "privatestore/store/removed_sets.h"
@@ -75,7 +75,7 @@ class CountedPrivateStore final : public base::KeyValueIndex {
 struct UnindexedHeldState final : privatestore::HeldState {
   using HeldState::HeldState;
   base::Result<std::shared_ptr<committer::PrivateCursor>> OpenPrivate(base::ByteView, base::ByteView,
-                                                                     const query::IndexRange&) const override {
+                                                                      const query::IndexRange&) const override {
     return nullptr;
   }
 };
@@ -176,7 +176,8 @@ class PrivateQueryTest : public ::testing::Test {
     }
     return rows;
   }
-  Rows ScanWith(const committer::ValidatedBlocks& frozen, const std::string& start, const privatestore::ScanLimits& limits) {
+  Rows ScanWith(const committer::ValidatedBlocks& frozen, const std::string& start,
+                const privatestore::ScanLimits& limits) {
     Rows rows;
     const auto add = [&](base::ByteView key, base::ByteView value) {
       rows.push_back(fmt::format("{}={}", key, value));

@@ -19,9 +19,9 @@ void Hold(privatestore::CommittedStore& store, std::uint64_t block, std::uint64_
       privatestore::SetFacts facts;
       for (const std::string& hash : privatestore::WrittenKeyHashes(set.rwset())) facts.key_hashes += hash;
       const privatestore::SetPlace place{.block = block,
-                                        .transaction = transaction,
-                                        .chaincode = of.namespace_(),
-                                        .collection = set.collection_name()};
+                                         .transaction = transaction,
+                                         .chaincode = of.namespace_(),
+                                         .collection = set.collection_name()};
       store.Hold(place, set.rwset(), facts, false).value();
     }
   }

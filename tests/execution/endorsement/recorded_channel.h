@@ -7,10 +7,10 @@
 #include <string>
 
 #include "base/environment.h"
-#include "endorsement/recorded_family.h"
 #include "committer/channel_view.h"
 #include "committer/committer.h"
 #include "committer/simulated_state_folder.h"
+#include "endorsement/recorded_family.h"
 #include "ledger/ledger.h"
 #include "node/following_view.h"
 #include "simulation/scheduler.h"

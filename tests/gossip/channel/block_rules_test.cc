@@ -11,7 +11,8 @@ namespace {
 class BlockRulesTest : public PlayedPeersTest {
  protected:
   int Forwarded() const {
-    return static_cast<int>(std::ranges::count(node_.emitted, spreading::EmissionKind::kBlock, &spreading::Emission::kind));
+    return static_cast<int>(
+        std::ranges::count(node_.emitted, spreading::EmissionKind::kBlock, &spreading::Emission::kind));
   }
   void StartSending(PlayedPeer& sender, const wire::Envelope& message) {
     sender.comm.Send(message, {node_.peers.self.remote()});

@@ -11,8 +11,8 @@
 #include "channel/channel.h"
 #include "channel/marks.h"
 #include "channel/state_info_world.h"
-#include "spreading/router.h"
 #include "simulation/simulated_block.h"
+#include "spreading/router.h"
 
 namespace grapevine::channel {
 

@@ -12,13 +12,13 @@
 
 #include "channel/state_info_exchange.h"
 #include "comm/comm.h"
-#include "spreading/emitter.h"
-#include "spreading/envelope_verifier.h"
 #include "msp/channel_mac.h"
 #include "msp/identity_mapper.h"
 #include "simulation/authority.h"
 #include "simulation/simulated_crypto.h"
 #include "simulation/world.h"
+#include "spreading/emitter.h"
+#include "spreading/envelope_verifier.h"
 #include "support/given_peers.h"
 #include "support/scripted_crypto.h"
 

@@ -5,11 +5,11 @@
 #include <string>
 
 #include "comm/comm.h"
-#include "spreading/rounds.h"
 #include "msp/identity_mapper.h"
 #include "simulation/authority.h"
 #include "simulation/simulated_crypto.h"
 #include "simulation/world.h"
+#include "spreading/rounds.h"
 #include "support/given_peers.h"
 
 namespace grapevine::membership {

@@ -137,7 +137,9 @@ TEST_F(AliveTest, TheKeyOfAnAliveMessageIsItsPeriod) {
   EXPECT_NE(second, first);
   EXPECT_EQ(key({started, to_the_next + 12}), second);
   EXPECT_NE(key({started, to_the_next + 13}), second);
-  const auto own = [&] { return std::ranges::find(node_->emissions, node_->pki_id(), &spreading::Emission::originator); };
+  const auto own = [&] {
+    return std::ranges::find(node_->emissions, node_->pki_id(), &spreading::Emission::originator);
+  };
   while (own() == node_->emissions.end()) Run(1s);
   EXPECT_EQ(key(node_->discovery.Lookup(node_->pki_id())->timestamp), own()->key) << "that of its own ones too";
 }

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "comm_node.h"
+#include "membership/discovery.h"
 #include "spreading/emitter.h"
 #include "spreading/envelope_verifier.h"
 #include "spreading/intake.h"
-#include "membership/discovery.h"
 #include "support/scripted_crypto.h"
 #include "wire/tag.h"
 
@@ -38,7 +38,8 @@ struct DiscoveryNode {
                            [](const comm::ReceivedMessage& message) {
                              return wire::IsDiscoveryMessage(message.message()) && wire::HasLegalTag(message.message());
                            }),
-               spreading::IntakeConfig{}, [this](const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
+               spreading::IntakeConfig{},
+               [this](const comm::ReceivedMessagePtr& message, const spreading::Ticket& ticket) {
                  discovery.Handle(message, ticket);
                }) {
     changes = discovery.OnChange([this] { ++changed; });

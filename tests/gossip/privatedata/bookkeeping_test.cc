@@ -27,8 +27,12 @@ class PrivateBookkeepingTest : public ::testing::Test {
  protected:
   PrivateBookkeepingTest() { host_.SetLog(&log_); }
 
-  static privatestore::SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
-  static privatestore::MissingSet MissingAt(const privatestore::SetPlace& place) { return {place, "id", "hash", {"Org1MSP"}, {}}; }
+  static privatestore::SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) {
+    return {block, transaction, "cc", "c"};
+  }
+  static privatestore::MissingSet MissingAt(const privatestore::SetPlace& place) {
+    return {place, "id", "hash", {"Org1MSP"}, {}};
+  }
   static std::string Hash(const std::string& text) { return crypto::Sha256(text).ToString(); }
   std::string TakeLog() {
     std::string all;
@@ -159,9 +163,11 @@ TEST_F(PrivateBookkeepingTest, AWalkVisitsEachKeyOnceAcrossPages) {
 TEST_F(PrivateBookkeepingTest, NoTruncatedKeyDecodes) {
   const std::string named = privatestore::CollectionKey({"cc", "c"}) + Hash("key") + privatestore::VersionKey(300, 2);
   EXPECT_TRUE(privatestore::PlaceOfNamedKey(named) == At(300, 2));
-  for (std::size_t size = 0; size < named.size(); ++size) EXPECT_FALSE(privatestore::PlaceOfNamedKey(named.substr(0, size)));
+  for (std::size_t size = 0; size < named.size(); ++size)
+    EXPECT_FALSE(privatestore::PlaceOfNamedKey(named.substr(0, size)));
   const std::string newest = privatestore::NewestFirstKey(At(300, 2));
-  for (std::size_t size = 0; size < newest.size(); ++size) EXPECT_FALSE(privatestore::TakeNewestFirst(newest.substr(0, size)));
+  for (std::size_t size = 0; size < newest.size(); ++size)
+    EXPECT_FALSE(privatestore::TakeNewestFirst(newest.substr(0, size)));
 }
 
 TEST_F(PrivateBookkeepingTest, OnlyAWholeCatalogIsRead) {
@@ -169,7 +175,8 @@ TEST_F(PrivateBookkeepingTest, OnlyAWholeCatalogIsRead) {
     EXPECT_TRUE(index_->Write({{{std::string(1, privatestore::kCatalogKind), encoded}}}, false));
     return privatestore::ReadValueCatalog(*index_, "").value();
   };
-  const privatestore::ValueCatalog::Index index{{{"cc", "c"}, {"x", "y"}}, privatestore::ValueCatalog::Phase::kRemoving, "version", "next"};
+  const privatestore::ValueCatalog::Index index{
+      {{"cc", "c"}, {"x", "y"}}, privatestore::ValueCatalog::Phase::kRemoving, "version", "next"};
   const std::string whole = privatestore::EncodeValueCatalog({{{}, index}, 7});
   const privatestore::ValueCatalog catalog = read(whole).value();
   EXPECT_EQ(catalog.min_height, 7U);
@@ -236,7 +243,8 @@ TEST_F(PrivateBookkeepingTest, MetadataNamesAKeyWithoutWritingIt) {
 
 TEST_F(PrivateBookkeepingTest, AnOutageKeepsTheSetsThatExpireAfterItsBeginning) {
   privatestore::RemovedSets removed;
-  const auto keep = [&](const privatestore::SetPlace& place, const char* key, std::uint64_t height, bool has_expired = true) {
+  const auto keep = [&](const privatestore::SetPlace& place, const char* key, std::uint64_t height,
+                        bool has_expired = true) {
     removed.Keep(place, testing::WriteSet({{key, "1"}, {"deleted", "", true}}), height, has_expired);
   };
   removed.SetOldestReader(9, 4);

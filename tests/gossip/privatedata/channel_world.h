@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "privatestore/faulty_store.h"
 #include "privatedata/private_data.h"
 #include "privatedata/requester_world.h"
+#include "privatestore/faulty_store.h"
 #include "support/kept_log.h"
 #include "support/scripted_crypto.h"
 

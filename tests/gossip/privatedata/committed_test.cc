@@ -139,7 +139,8 @@ TEST_P(TakenOverSetsTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   ASSERT_TRUE(GetParam() || blocks.WriteNote(committer::kContinuedBlocksNote, "3"));
   base::IndexBatch accepted_by_07;
   const std::string name = privatestore::CollectionKey({testing::kChaincode, testing::kCollection});
-  accepted_by_07.Put(std::string(kChannel) + '\0' + privatestore::kGapKind + 'a' + name, privatestore::VersionKey(3, 0));
+  accepted_by_07.Put(std::string(kChannel) + '\0' + privatestore::kGapKind + 'a' + name,
+                     privatestore::VersionKey(3, 0));
   ASSERT_TRUE(node_->private_data().Write(accepted_by_07, true));
   node_->Crash(simulation::CrashKind::kProcess);
   validated_ = UINT64_MAX;
@@ -180,7 +181,8 @@ TEST_F(CommittedTest, AnExpiredSetIsNotServedThoughItsValueIsRenewed) {
     EXPECT_EQ(reader.Read({1, 0, testing::kChaincode, testing::kCollection}).value(), PrivateSet("42"));
     EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)).size(), served);
     EXPECT_EQ(TransferTo(*member_, 1).size(), served);
-    const auto visible = privatestore::ReadVisibleSets(reader, *meaning_->View(chain_.size()), 1, [](const auto&) { return true; });
+    const auto visible =
+        privatestore::ReadVisibleSets(reader, *meaning_->View(chain_.size()), 1, [](const auto&) { return true; });
     EXPECT_EQ(visible.value().size(), served);
   }
 }
@@ -203,7 +205,8 @@ TEST_F(CommittedTest, ApplicationsSeeWhatCollectionsLetThemRead) {
   const privatestore::CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
   const auto read = [&](std::uint64_t block, bool is_member) {
     const auto chain = meaning_->View(2);
-    const auto sets = privatestore::ReadVisibleSets(reader, *chain, block, [&](const std::string&) { return is_member; });
+    const auto sets =
+        privatestore::ReadVisibleSets(reader, *chain, block, [&](const std::string&) { return is_member; });
     std::set<std::uint64_t> transactions;
     for (const auto& [index, set] : *sets) transactions.insert(index);
     return transactions;
@@ -262,7 +265,9 @@ TEST_F(CommittedTest, AStateThatIsBehindAdmitsNoFormerMember) {
 
 TEST(ImplicitCollection, IsShownInEventsToItsOrganisationOnly) {
   const privatestore::CollectionTerms terms =
-      privatestore::FindCollection(committer::testing::EmptyState(), {"cc", "_implicit_org_Org1MSP"}, 1).value().value();
+      privatestore::FindCollection(committer::testing::EmptyState(), {"cc", "_implicit_org_Org1MSP"}, 1)
+          .value()
+          .value();
   EXPECT_TRUE(terms.member_only_read);
   EXPECT_TRUE(terms.IsMember(kOrg1));
   EXPECT_FALSE(terms.IsMember(kOrg2));

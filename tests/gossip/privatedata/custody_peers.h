@@ -137,7 +137,8 @@ inline base::Result<void> ListRows(const privatestore::HeldState& state, const c
 }
 
 // Leaves out the collections whose ranges fail for another cause, such as a recovery.
-inline StrictRanges ObserveStrictRanges(const privatedata::PrivateData& data, const committer::ValidatedBlocks& blocks) {
+inline StrictRanges ObserveStrictRanges(const privatedata::PrivateData& data,
+                                        const committer::ValidatedBlocks& blocks) {
   if (data.gathered_to() < blocks.height()) return {};  // The endorser lets no query begin yet.
   const privatestore::HeldState state(blocks, data.reader());
   StrictRanges ranges;

@@ -237,7 +237,11 @@ TEST_F(PrivatePushingTest, EndorsementsOverlapAndKeepTheirHeights) {
       data_->Distribute("a", 7, {Endorsed(1)}, [&](const base::Result<void>& done) { is_endorsed = done.has_value(); });
   EXPECT_EQ(Distribute({Endorsed(1)}), "ok");
   EXPECT_TRUE(is_endorsed);
-  EXPECT_EQ(privatestore::ReadPushedSet(index_, kChannel, privatestore::ListPushedSets(index_, kChannel).value().at(0)).value().value().height, 7U);
+  EXPECT_EQ(privatestore::ReadPushedSet(index_, kChannel, privatestore::ListPushedSets(index_, kChannel).value().at(0))
+                .value()
+                .value()
+                .height,
+            7U);
 }
 
 TEST_F(PrivatePushingTest, APeerIsChosenLastUntilAnythingComesFromIt) {
@@ -280,7 +284,10 @@ TEST_F(PrivatePushingTest, APushCountsFromAHeightThatAMemberHasAndMayFillEachBou
   giver(1).peer.gossip().UpdateLedgerHeight(kChannel, 400);
   Pass(6s);
   EXPECT_EQ(Push(push), "ok");
-  EXPECT_EQ(privatestore::ReadPushedSet(index_, kChannel, privatestore::ListPushedSets(index_, kChannel).value().at(0)).value().value().height,
+  EXPECT_EQ(privatestore::ReadPushedSet(index_, kChannel, privatestore::ListPushedSets(index_, kChannel).value().at(0))
+                .value()
+                .value()
+                .height,
             400U);
 }
 

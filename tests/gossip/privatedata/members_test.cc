@@ -132,7 +132,8 @@ class Members {
       std::vector<testing::PrivatePart> parts;
       for (const std::string& collection : collections) {
         parts.push_back({collection, {{.key = tx_id, .value = values_.at({tx_id, collection})}}});
-        expected_.emplace(privatestore::SetPlace{network_.chain_height(), transactions.size(), kChaincode, collection}, tx_id);
+        expected_.emplace(privatestore::SetPlace{network_.chain_height(), transactions.size(), kChaincode, collection},
+                          tx_id);
       }
       transactions.push_back(testing::PrivateTransaction(tx_id, parts));
       if (std::exchange(changes, false)) transactions.push_back(Change());

@@ -129,7 +129,8 @@ class PlayedMissingSets {
     }
     privatestore::StoreOutcome outcome;
     for (const auto& [place, stored] : disk_) {
-      privatestore::MissingRecord& record = outcome.listed_missing.emplace_back(place, privatestore::MissingRecord()).second;
+      privatestore::MissingRecord& record =
+          outcome.listed_missing.emplace_back(place, privatestore::MissingRecord()).second;
       record.is_awaited = stored.is_awaited;
       record.facts.expires_with = all_.at(place).expires_with;
       began_[place.block] = now_;
@@ -151,7 +152,8 @@ class PlayedMissingSets {
     EXPECT_TRUE(actions.has_changed || actions.overdue.empty());
     EXPECT_TRUE(actions.deadline > now_);
     EXPECT_TRUE(!table_->has_waits() || actions.deadline <= now_ + kThreshold);
-    EXPECT_TRUE(actions.outage == privatestore::kNoOutage || actions.deadline != MissingTable::kNever) << "the outage never ends";
+    EXPECT_TRUE(actions.outage == privatestore::kNoOutage || actions.deadline != MissingTable::kNever)
+        << "the outage never ends";
     deadline_ = actions.deadline;
     for (const privatestore::MissingSet& set : actions.ask) {
       EXPECT_TRUE(set.hash == "hash" && !set.organizations.empty() && disk_.contains(set.place));
@@ -216,7 +218,7 @@ class PlayedMissingSets {
   std::map<privatestore::SetPlace, privatestore::MissingSet> all_;
   std::map<privatestore::SetPlace, Stored> disk_;
   std::map<std::uint64_t, base::SteadyTime> began_;  // No timeout of the block has begun or restarted later.
-  std::set<privatestore::SetPlace> asked_;                         // The requester has these sets.
+  std::set<privatestore::SetPlace> asked_;           // The requester has these sets.
 };
 
 TEST(MissingTableModelTest, TheWholeTableIsRightAfterEachStep) {

@@ -16,7 +16,8 @@ class FetchWaitsTest : public ::testing::Test {
  protected:
   FetchWaitsTest() { Start(); }
 
-  void Start(const privatestore::PrivateDataConfig& config = {.btl_pull_margin_blocks = 10}, const privatestore::PrivateDataLimits& limits = {}) {
+  void Start(const privatestore::PrivateDataConfig& config = {.btl_pull_margin_blocks = 10},
+             const privatestore::PrivateDataLimits& limits = {}) {
     table_.emplace(20s, config, limits);
     overdue_ = 0;
     Act();
@@ -73,8 +74,11 @@ class FetchWaitsTest : public ::testing::Test {
   bool IsWanted(const privatestore::SetPlace& place) const {
     return table_->Find(place) != nullptr && table_->Find(place)->wait <= MissingTable::Wait::kNobody;
   }
-  static privatestore::SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
-  static privatestore::MissingSet Set(const privatestore::SetPlace& place, std::uint64_t block_to_live = 0, bool is_valid = true) {
+  static privatestore::SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) {
+    return {block, transaction, "cc", "c"};
+  }
+  static privatestore::MissingSet Set(const privatestore::SetPlace& place, std::uint64_t block_to_live = 0,
+                                      bool is_valid = true) {
     return {place,
             "id",
             "hash",
@@ -180,7 +184,8 @@ TEST_F(FetchWaitsTest, AShortLivedSetIsGivenUpEarlyOnlyIfAHolderIsUnreachable) {
 
 TEST_F(FetchWaitsTest, AReadWaitsOnlyForItsCollectionAndItsTransactions) {
   Miss({Set(At(2, 2))});
-  for (const privatestore::CollectionName& name : {privatestore::CollectionName("cc", "c"), {"cc", "other"}, {"other", "c"}}) {
+  for (const privatestore::CollectionName& name :
+       {privatestore::CollectionName("cc", "c"), {"cc", "other"}, {"other", "c"}}) {
     EXPECT_EQ(table_->FindAwaited({2, 2}, {2, 2}, &name) != nullptr, name == privatestore::CollectionOf(At(2)));
   }
   EXPECT_FALSE(table_->FindAwaited({2, 3}, {9, 0}) || table_->FindAwaited({}, {2, 1}));

@@ -87,7 +87,8 @@ TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
   Commit("committed");
   chain_.SetSnapshot(1);
   const auto deliver = [this] {
-    return privatestore::ReadVisibleSets({index_, kChannel}, *chain_.View(2), 1, [](const std::string&) { return true; });
+    return privatestore::ReadVisibleSets({index_, kChannel}, *chain_.View(2), 1,
+                                         [](const std::string&) { return true; });
   };
   ASSERT_EQ(Request({DigestOf("")}), "1");
   ASSERT_EQ(Carried(), 1U);

@@ -115,14 +115,15 @@ class RequesterWorld {
     requester_ = std::make_unique<SetRequester>(
         node_->host().environment(), node_->gossip(), kChannel, limits,
         SetRequester::Observers{
-            .received = [this](std::vector<privatestore::ReceivedSet> sets, auto done) { Received(sets, std::move(done)); },
+            .received = [this](std::vector<privatestore::ReceivedSet> sets,
+                               auto done) { Received(sets, std::move(done)); },
             .not_found = [this](const privatestore::MissingSet& set,
                                 const std::vector<wire::PkiId>& asked) { not_found_.emplace(set.tx_id, asked); }});
   }
 
   // A set of a transaction, by default of a collection that both organisations have.
   privatestore::MissingSet Missing(const std::string& tx_id, std::vector<wire::PkiId> endorsers = {},
-                     std::vector<std::string> organizations = {kOrg1, kOrg2}) {
+                                   std::vector<std::string> organizations = {kOrg1, kOrg2}) {
     const auto position = positions_.try_emplace(tx_id, positions_.size()).first->second;
     return {.place = {.block = 1,
                       .transaction = position,
@@ -171,7 +172,8 @@ class RequesterWorld {
     return {.name = name, .organization = organization, .gossip = {}, .host = {}};
   }
   // As a user does who compares the hashes.
-  void Received(const std::vector<privatestore::ReceivedSet>& sets, std::move_only_function<void(const std::vector<bool>&)> done) {
+  void Received(const std::vector<privatestore::ReceivedSet>& sets,
+                std::move_only_function<void(const std::vector<bool>&)> done) {
     std::vector<bool> right;
     for (const privatestore::ReceivedSet& set : sets) {
       right.push_back(crypto::Sha256(set.rwset).ToString() == set.wanted.hash);

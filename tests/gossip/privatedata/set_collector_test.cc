@@ -52,7 +52,8 @@ struct BuiltWorld : RequesterWorld {
 
 // A node with an empty chain, and one member of its channel.
 struct CollectorWorld : BuiltWorld {
-  explicit CollectorWorld(const privatestore::PrivateDataConfig& config = {}, privatestore::PrivateDataLimits limits = {}) {
+  explicit CollectorWorld(const privatestore::PrivateDataConfig& config = {},
+                          privatestore::PrivateDataLimits limits = {}) {
     const base::Handle commit = ledger->Commit(genesis, [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger->height() == 1; }, 1s));
     meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));

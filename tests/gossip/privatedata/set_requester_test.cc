@@ -57,10 +57,11 @@ TEST_F(SetRequesterTest, ASetOfTheBacklogGoesFirstOnceItIsAwaited) {
   Build(1);
   requester_.reset();
   std::uint64_t awaited_block = 0;
-  SetRequester requester(node_->host().environment(), node_->gossip(), kChannel, {},
-                         {.received = [](const auto&, const auto&) {},
-                          .not_found = [](const auto&, const auto&) {},
-                          .is_awaited = [&](const privatestore::SetPlace& place) { return place.block == awaited_block; }});
+  SetRequester requester(
+      node_->host().environment(), node_->gossip(), kChannel, {},
+      {.received = [](const auto&, const auto&) {},
+       .not_found = [](const auto&, const auto&) {},
+       .is_awaited = [&](const privatestore::SetPlace& place) { return place.block == awaited_block; }});
   std::vector sets{Missing("old"), Missing("new")};
   sets[1].place.block = 9;
   requester.Ask(sets);
@@ -247,10 +248,11 @@ TEST_F(SetRequesterTest, ADeadPeerDoesNotHoldManySetsUp) {
 TEST_F(SetRequesterTest, NobodyIsAskedWhileTooMuchIsUnchecked) {
   Build(1, 0, {.first_request_sets = 1, .max_unchecked_bytes = 1});
   std::vector<std::move_only_function<void(const std::vector<bool>&)>> verdicts;
-  SetRequester requester(
-      node_->host().environment(), node_->gossip(), kChannel, {.first_request_sets = 1, .max_unchecked_bytes = 1},
-      {.received = [&](const std::vector<privatestore::ReceivedSet>&, auto done) { verdicts.push_back(std::move(done)); },
-       .not_found = [](const privatestore::MissingSet&, const std::vector<wire::PkiId>&) {}});
+  SetRequester requester(node_->host().environment(), node_->gossip(), kChannel,
+                         {.first_request_sets = 1, .max_unchecked_bytes = 1},
+                         {.received = [&](const std::vector<privatestore::ReceivedSet>&,
+                                          auto done) { verdicts.push_back(std::move(done)); },
+                          .not_found = [](const privatestore::MissingSet&, const std::vector<wire::PkiId>&) {}});
   requester.Ask(ManyMissing(2));
   EXPECT_FALSE(RunUntil([&] { return Requests() == 2; }, 30s));
   ASSERT_EQ(verdicts.size(), 1U);

@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "base/damage_mark.h"
+#include "privatedata/sharing/requested_sets.h"
 #include "privatestore/reading/committed_values.h"
 #include "privatestore/reading/visible_sets.h"
-#include "privatedata/sharing/requested_sets.h"
 #include "privatestore/store_world.h"
 
 namespace grapevine::privatedata {
@@ -21,7 +21,8 @@ using testing::WriteSet;
 
 // Takes its keys, definitions and transactions from a played chain.
 struct PlayedHeldState final : privatestore::HeldState {
-  PlayedHeldState(const committer::ValidatedBlocks& blocks, const privatestore::CommittedReader& sets, const privatestore::FaultyChain& played)
+  PlayedHeldState(const committer::ValidatedBlocks& blocks, const privatestore::CommittedReader& sets,
+                  const privatestore::FaultyChain& played)
       : privatestore::HeldState(blocks, sets), chain(played) {}
   Result<std::optional<state::StoredValue>> Get(ByteView name_space, ByteView key) const override {
     return chain.Get(name_space, key);
@@ -50,7 +51,9 @@ class StoreReadsTest : public privatestore::OpenStoreWorld {
   // Stores a set that no block names.
   void Plant(const privatestore::SetPlace& place, const Writes& writes) {
     const std::string rwset = WriteSet(writes);
-    Edit([&](privatestore::CommittedStore& store) { EXPECT_TRUE(store.Hold(place, rwset, {privatestore::NamedKeyHashes(rwset)}, false)); });
+    Edit([&](privatestore::CommittedStore& store) {
+      EXPECT_TRUE(store.Hold(place, rwset, {privatestore::NamedKeyHashes(rwset)}, false));
+    });
   }
   SetReaders Readers() {
     return {{index_, "mychannel"}, reader_, std::make_shared<privatestore::FaultyChain>(chain_, index_), 0, UINT64_MAX};
@@ -72,8 +75,8 @@ class StoreReadsTest : public privatestore::OpenStoreWorld {
   }
   Result<std::string> Events(std::uint64_t block) {
     privatestore::FaultyChain chain(chain_, index_);
-    const auto sets =
-        privatestore::ReadVisibleSets(reader_.PinnedAt(chain.height()), chain, block, [](const std::string&) { return true; });
+    const auto sets = privatestore::ReadVisibleSets(reader_.PinnedAt(chain.height()), chain, block,
+                                                    [](const std::string&) { return true; });
     if (!sets) return std::unexpected(sets.error());
     std::string text;
     for (const auto& [index, bytes] : *sets) {
@@ -306,14 +309,17 @@ TEST_F(StoreReadsTest, AValueBehindManyPoliciesIsFoundWhileTheIndexCannotTell) {
   const privatestore::FaultyChain state(chain_, index_);
   const auto read = [&]() -> Result<std::string> {
     const auto found = privatestore::CommittedValues(reader_, state, 40).Find(kChaincode, kCollection, "a");
-    return found ? Result<std::string>(found->value_or(privatestore::KeyValue()).value) : std::unexpected(found.error());
+    return found ? Result<std::string>(found->value_or(privatestore::KeyValue()).value)
+                 : std::unexpected(found.error());
   };
   ExpectNoOtherAnswer("1", read);
   const auto before = index_.records;
   const std::pair<std::string, std::string> records[] = {
       {Prefix(privatestore::kCatalogKind), ""},
-      {Prefix(privatestore::kCatalogKind), privatestore::EncodeValueCatalog({{{.phase = privatestore::ValueCatalog::Phase::kBuilding}}})},
-      {Prefix(privatestore::kCatalogKind), privatestore::EncodeValueCatalog({{{.phase = privatestore::ValueCatalog::Phase::kComplete}}, 41})},
+      {Prefix(privatestore::kCatalogKind),
+       privatestore::EncodeValueCatalog({{{.phase = privatestore::ValueCatalog::Phase::kBuilding}}})},
+      {Prefix(privatestore::kCatalogKind),
+       privatestore::EncodeValueCatalog({{{.phase = privatestore::ValueCatalog::Phase::kComplete}}, 41})},
       {Prefix(privatestore::kUseKind) + privatestore::CollectionKey(name_), ""}};
   for (const auto& record : records) {
     index_.instead_of_fault = [&] {
@@ -337,7 +343,8 @@ TEST_F(StoreReadsTest, AnEqualValueOfAnotherCollectionIsNoRow) {
     ADD_FAILURE() << key;
     return true;
   };
-  EXPECT_TRUE(privatestore::CommittedValues(reader_, *chain_.View(2)).Scan(kChaincode, kCollection, "", "", visit, {.max_keys = 0}));
+  EXPECT_TRUE(privatestore::CommittedValues(reader_, *chain_.View(2))
+                  .Scan(kChaincode, kCollection, "", "", visit, {.max_keys = 0}));
 }
 
 TEST_F(StoreReadsTest, EachIndexHasOnlyTheLiveValuesOfItsCollectionInItsOwnOrder) {
@@ -358,7 +365,8 @@ TEST_F(StoreReadsTest, EachIndexHasOnlyTheLiveValuesOfItsCollectionInItsOwnOrder
   EXPECT_EQ(Records(privatestore::kEntryKind), 3 * 2 + 2 * 2U);
 
   // A release with another collation has built one index.
-  privatestore::ValueCatalog catalog = privatestore::ReadValueCatalog(index_, std::string("mychannel") + '\0').value().value();
+  privatestore::ValueCatalog catalog =
+      privatestore::ReadValueCatalog(index_, std::string("mychannel") + '\0').value().value();
   catalog.indexes.at(1).sort_version = "other";
   index_.records[Prefix(privatestore::kCatalogKind)] = privatestore::EncodeValueCatalog(catalog);
   EXPECT_EQ(KeysBy("m"), "unusable");

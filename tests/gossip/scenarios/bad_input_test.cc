@@ -44,7 +44,8 @@ GossipNetworkOptions Quiet() {
   options.gossip.identity_exchange.pull.pull_interval = 1h;
   options.gossip.channel.pull.pull_interval = 1h;
   options.gossip.channel.request_state_info_interval = 1h;
-  options.gossip.router.push = spreading::PushKind::kRandom;  // everybody passes on; in a tree that depends on the message
+  options.gossip.router.push =
+      spreading::PushKind::kRandom;  // everybody passes on; in a tree that depends on the message
   return options;
 }
 

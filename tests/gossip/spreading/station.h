@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "comm/comm.h"
-#include "spreading/peer_view.h"
 #include "msp/identity_mapper.h"
 #include "simulation/authority.h"
 #include "simulation/simulated_crypto.h"
 #include "simulation/world.h"
+#include "spreading/peer_view.h"
 #include "wire/message.h"
 
 namespace grapevine::spreading {

@@ -2,12 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "committer/empty_state.h"
 #include "endorsement/access.h"
 #include "endorsement/chaincode_call.h"
 #include "endorsement/collections.h"
 #include "endorsement/execution.h"
 #include "endorsement/proposal.h"
-#include "committer/empty_state.h"
 #include "msp/msp_folder.h"
 #include "ordering/access.h"
 #include "ordering/test_channel.h"

@@ -268,7 +268,8 @@ class AnswersWhileBehind : public AnswersInDispute {
  protected:
   void FallFarBehind() {
     HoldValidation();
-    for (std::uint64_t i = 0; i <= committer::CommitterConfig().near_blocks; ++i) Store(blocks.Next({.value_bytes = 1}));
+    for (std::uint64_t i = 0; i <= committer::CommitterConfig().near_blocks; ++i)
+      Store(blocks.Next({.value_bytes = 1}));
     RunFor(1min);
   }
   std::string OutcomeAfter(base::Duration time, const Service& service) {

@@ -42,22 +42,22 @@ class BlockAppenderTest : public ::testing::Test {
     appender_ = std::make_unique<BlockAppender>(
         host_.environment(), crypto_, *ledger_, config_,
         BlockAppender::Observers{.verified =
-                                      [this](std::uint64_t number, const base::Bytes&, BlockOrigin origin) {
-                                        given_to_gossip_.push_back(
-                                            (origin == BlockOrigin::kOrderer ? "orderer's " : "peer's ") +
-                                            std::to_string(number));
-                                      },
-                                  .committed =
-                                      [this](std::uint64_t number, const base::Bytes& block, bool is_config) {
-                                        EXPECT_EQ(block, chain_[number]);
-                                        EXPECT_GT(ledger_->height(), number);
-                                        stored_.push_back(number);
-                                        if (!is_config) return;
-                                        EXPECT_TRUE(appender_->is_storing_configuration());
-                                        if (configured_) configured_();
-                                        appender_->SetEpoch(++epoch_);
-                                      },
-                                  .refused = [this](std::uint64_t number) { taken_from_gossip_.push_back(number); }});
+                                     [this](std::uint64_t number, const base::Bytes&, BlockOrigin origin) {
+                                       given_to_gossip_.push_back(
+                                           (origin == BlockOrigin::kOrderer ? "orderer's " : "peer's ") +
+                                           std::to_string(number));
+                                     },
+                                 .committed =
+                                     [this](std::uint64_t number, const base::Bytes& block, bool is_config) {
+                                       EXPECT_EQ(block, chain_[number]);
+                                       EXPECT_GT(ledger_->height(), number);
+                                       stored_.push_back(number);
+                                       if (!is_config) return;
+                                       EXPECT_TRUE(appender_->is_storing_configuration());
+                                       if (configured_) configured_();
+                                       appender_->SetEpoch(++epoch_);
+                                     },
+                                 .refused = [this](std::uint64_t number) { taken_from_gossip_.push_back(number); }});
     appender_->SetEpoch(epoch_);
   }
 

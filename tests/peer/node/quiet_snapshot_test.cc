@@ -3,10 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "discovery/protocol.pb.h"
 #include "committer/committer_world.h"
 #include "committer/snapshot_reader.h"
 #include "committer/snapshot_writer.h"
+#include "discovery/protocol.pb.h"
 #include "gateway/gateway.pb.h"
 #include "node/following_view.h"
 #include "services/discovery_world.h"
@@ -25,7 +25,7 @@ constexpr std::uint64_t kSnapshotHeight = 4;
 // A ledger with its committer.
 struct ValidatedLedger {
   ValidatedLedger(const base::Environment& environment, simulation::SimulatedDisk& on, const ledger::ChainStart& start,
-               std::optional<committer::SnapshotSource> beginning)
+                  std::optional<committer::SnapshotSource> beginning)
       : disk(on), ledger(ledger::Ledger::Open(environment, disk, *index, {"chain", "mychannel", {}, start}).value()) {
     folder.beginning = std::move(beginning);
     committer =
@@ -58,7 +58,7 @@ class QuietSnapshotTest : public ::testing::Test {
     EXPECT_TRUE(RunUntil([&] { return whole.committer->height() == kSnapshotHeight; }));
     EXPECT_TRUE(elsewhere_.MakeFolder("snapshot"));
     const auto info = committer::WriteSnapshot(elsewhere_, "snapshot", "mychannel", state::StateDatabase::kLevelDb,
-                                              whole.committer->blocks());
+                                               whole.committer->blocks());
     EXPECT_TRUE(info) << info.error().message;
     validated_ = std::make_unique<ValidatedLedger>(
         world_.peer.environment(), disk_,
@@ -174,8 +174,8 @@ TEST_F(QuietSnapshotTest, TheGatewayWaitsForACommit) {
 
 TEST_F(QuietSnapshotTest, ItsOwnSnapshotIsTheSame) {
   EXPECT_TRUE(disk_.MakeFolder("again"));
-  const auto again =
-      committer::WriteSnapshot(disk_, "again", "mychannel", state::StateDatabase::kLevelDb, validated_->committer->blocks());
+  const auto again = committer::WriteSnapshot(disk_, "again", "mychannel", state::StateDatabase::kLevelDb,
+                                              validated_->committer->blocks());
   ASSERT_TRUE(again) << again.error().message;
   const committer::SnapshotSource first{.files = &elsewhere_, .folder = "snapshot"};
   EXPECT_EQ(*again, committer::ReadSnapshotInfo(first).value());

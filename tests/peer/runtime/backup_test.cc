@@ -12,6 +12,8 @@
 #include <string>
 #include <thread>
 
+#include "datafolder/data_folder_check.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "ledger/sealed_files.h"
 #include "os/throwaway_data.h"
 #include "privatestore/store/committed_store.h"
@@ -19,8 +21,6 @@
 #include "privatestore/store/transient_keys.h"
 #include "privatestore/store/transient_store.h"
 #include "runtime/fabric_import_world.h"
-#include "datafolder/data_folder_check.h"
-#include "datafolder/takeover/shared_folder.h"
 #include "support/file_damage.h"
 #include "support/private_sets.h"
 #include "support/unreadable_files.h"
@@ -67,7 +67,9 @@ class BackupTest : public FabricImportWorld {
     fs::remove_all(to);
     fs::copy(from, to, fs::copy_options::recursive);
   }
-  std::unique_ptr<datafolder::DataFolder> Open(const fs::path& folder) { return datafolder::DataFolder::Open(world_.files, folder).value(); }
+  std::unique_ptr<datafolder::DataFolder> Open(const fs::path& folder) {
+    return datafolder::DataFolder::Open(world_.files, folder).value();
+  }
   // Returns the height and the value of the key `a` that a start on a copy of the backup finds.
   std::string Restored() {
     Replace(spare_, target_);

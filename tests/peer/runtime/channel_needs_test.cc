@@ -9,11 +9,11 @@
 
 #include "chaincode/definition.h"
 #include "crypto/hash.h"
+#include "datafolder/takeover/preparation.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "runtime/fabric_import_world.h"
 #include "runtime/needs_check.h"
 #include "state/memory_state.h"
-#include "datafolder/takeover/preparation.h"
-#include "datafolder/takeover/shared_folder.h"
 #include "support/whole_file.h"
 
 namespace grapevine::runtime {

@@ -5,14 +5,14 @@
 #include <filesystem>
 
 #include "database/leveldb_index.h"
+#include "datafolder/backup/backup.h"
+#include "datafolder/snapshot_maker.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "ledger/block_files.h"
 #include "ordering/signing.h"
 #include "os/throwaway_data.h"
 #include "privatedata/custody_peers.h"
 #include "runtime/peer_world.h"
-#include "datafolder/backup/backup.h"
-#include "datafolder/snapshot_maker.h"
-#include "datafolder/takeover/shared_folder.h"
 #include "support/seeds.h"
 
 namespace grapevine::custody {
@@ -133,14 +133,15 @@ class WholePeers final : public Driver {
     const fs::path folder = SnapshotOf(slot.network, slot.height());
     if (fs::exists(folder)) return;
     Succeeds(datafolder::MakeSnapshot(slot.channel().committer()->blocks(),
-                                   {.channel = kChannel, .folder = folder, .root = {}}, {}));
+                                      {.channel = kChannel, .folder = folder, .root = {}}, {}));
   }
   // The previous backup is updated, unless the peer has lost its ledger or blocks since then.
   void Backup(std::size_t peer) override {
     Slot& slot = slots_[peer];
     if (!std::exchange(slot.continues_backup, true)) fs::remove_all(BackupOf(peer));
     slot.backup_network = slot.network;
-    Succeeds(datafolder::MakeBackup(world_.files, {.peer = "peer", .data_folder = OwnOf(peer), .target = BackupOf(peer)}));
+    Succeeds(
+        datafolder::MakeBackup(world_.files, {.peer = "peer", .data_folder = OwnOf(peer), .target = BackupOf(peer)}));
     Succeeds(datafolder::VerifyBackup(world_.files, BackupOf(peer), [](const std::string&, std::uint64_t) {}));
   }
   Observation Observe(std::size_t peer, const std::vector<Place>& places) override {

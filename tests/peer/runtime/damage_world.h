@@ -12,13 +12,13 @@
 #include <string>
 #include <vector>
 
+#include "datafolder/takeover/shared_folder.h"
 #include "ledger/transaction_id.h"
 #include "os/throwaway_data.h"
 #include "privatestore/reading/committed_values.h"
 #include "privatestore/reading/visible_sets.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
-#include "datafolder/takeover/shared_folder.h"
 #include "support/private_sets.h"
 #include "testnet/chaincode_definition.h"
 

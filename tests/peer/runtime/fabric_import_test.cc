@@ -16,15 +16,15 @@
 #include <vector>
 
 #include "database/leveldb_index.h"
+#include "datafolder/block_numbers_file.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/takeover/linked_blocks.h"
+#include "datafolder/takeover/restored_blocks.h"
 #include "ledger/block_files.h"
 #include "privatestore/store/imported_sets.h"
 #include "runtime/fabric_import_world.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
-#include "datafolder/block_numbers_file.h"
-#include "datafolder/data_folder.h"
-#include "datafolder/takeover/linked_blocks.h"
-#include "datafolder/takeover/restored_blocks.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {
@@ -221,7 +221,8 @@ TEST_F(FabricImportTest, ChangesOfSnapshotRequestsAreTakenOverOnce) {
   };
   for (const char block : {'\x10', '\x20', '\x30'}) Change("bookkeeper", key(block), "");
   EXPECT_EQ(requests_after_import(), (Blocks{0x10, 0x20, 0x30}));
-  ASSERT_TRUE(datafolder::WriteBlockNumbers(files_, datafolder::SnapshotRequestsFolder(to_), "mychannel", {0x20, 0x30, 0x40}));
+  ASSERT_TRUE(
+      datafolder::WriteBlockNumbers(files_, datafolder::SnapshotRequestsFolder(to_), "mychannel", {0x20, 0x30, 0x40}));
   Change("bookkeeper", key('\x20'), std::nullopt);
   Change("bookkeeper", key('\x50'), "");
   EXPECT_EQ(requests_after_import(), (Blocks{0x30, 0x40, 0x50}));

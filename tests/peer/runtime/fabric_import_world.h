@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "database/leveldb_index.h"
-#include "ledger/block_files.h"
-#include "runtime/peer_world.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/fabric_import.h"
 #include "datafolder/takeover/linked_blocks.h"
+#include "ledger/block_files.h"
+#include "runtime/peer_world.h"
 #include "support/kept_log.h"
 #include "support/paths.h"
 
@@ -86,8 +86,9 @@ class FabricImportWorld : public ::testing::Test {
   }
 
   base::Result<datafolder::FabricImport> Import(std::function<bool()> stop_asked = {}) {
-    return datafolder::ImportFabricFolder(files_, from_.string(), to_.string(), "Org1MSP",
-                              {.log = log_.logger(), .stop_asked = std::move(stop_asked), .progress_interval = {}});
+    return datafolder::ImportFabricFolder(
+        files_, from_.string(), to_.string(), "Org1MSP",
+        {.log = log_.logger(), .stop_asked = std::move(stop_asked), .progress_interval = {}});
   }
   std::string ErrorOfImport() {
     const auto done = Import();

@@ -8,10 +8,10 @@
 #include <string>
 
 #include "base/random.h"
-#include "privatestore/store/imported_sets.h"
-#include "runtime/fabric_stores_world.h"
 #include "datafolder/takeover/fabric_missing_data.h"
 #include "datafolder/takeover/fabric_values_import.h"
+#include "privatestore/store/imported_sets.h"
+#include "runtime/fabric_stores_world.h"
 #include "support/seeds.h"
 
 namespace grapevine::runtime {
@@ -131,8 +131,9 @@ TEST(FabricStoresTest, ALiveValueThatOnlyCouchDbHasIsCountedAndForbidsDroppingIt
   const auto from = datafolder::FabricFolder::OpenRunning(files, world.folder, world.folder + "-scratch").value();
   const privatestore::CollectionName brief{testing::kChaincode, "brief"};
   const auto state = world.chain.View(world.chain.height());
-  EXPECT_THAT(datafolder::CountValuesLeftBehind(*from, "mychannel", {world.own(), "mychannel"}, *state, {brief}).value(),
-              ElementsAre(::testing::Pair(brief, 1)));
+  EXPECT_THAT(
+      datafolder::CountValuesLeftBehind(*from, "mychannel", {world.own(), "mychannel"}, *state, {brief}).value(),
+      ElementsAre(::testing::Pair(brief, 1)));
   world.Purge({"own", "gone"});
   EXPECT_THAT(world.Erase().troubles, ElementsAre(HasSubstr("Do not drop its databases yet")));
 }

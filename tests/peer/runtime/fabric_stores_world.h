@@ -18,14 +18,14 @@
 
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
+#include "datafolder/takeover/fabric_eraser.h"
+#include "datafolder/takeover/fabric_sets_import.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "os/posix_files.h"
 #include "privatestore/gathering/gatherer.h"
 #include "privatestore/played_chain.h"
 #include "privatestore/reading/value_finder.h"
-#include "datafolder/takeover/fabric_eraser.h"
-#include "datafolder/takeover/fabric_sets_import.h"
 #include "support/kept_log.h"
 #include "support/private_sets.h"
 #include "support/scratch_folder.h"
@@ -125,13 +125,13 @@ class FabricStoresWorld {
     const bool is_new = !eraser_;
     if (is_new) eraser_.emplace(files_, folder, own_folder_, log.logger());
     datafolder::ErasureSource source{.channel = "mychannel",
-                         .organization = testing::kOrg1,
-                         .store = *own_,
-                         .chain = chain.View(chain.height()),
-                         .height = gatherer_->gathered_to(),
-                         .uses = gatherer_->store().uses(),
-                         .is_new = is_new,
-                         .checks_expiry = checks_expiry};
+                                     .organization = testing::kOrg1,
+                                     .store = *own_,
+                                     .chain = chain.View(chain.height()),
+                                     .height = gatherer_->gathered_to(),
+                                     .uses = gatherer_->store().uses(),
+                                     .is_new = is_new,
+                                     .checks_expiry = checks_expiry};
     return eraser_->Step(source, {.height = fabric_height, .end_of_sets = fabric_height});
   }
   datafolder::ErasureOutcome Erase() {

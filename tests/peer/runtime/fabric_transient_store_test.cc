@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "database/leveldb_index.h"
-#include "peer/transient_store.pb.h"
-#include "runtime/peer_world.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/fabric_import.h"
+#include "peer/transient_store.pb.h"
+#include "runtime/peer_world.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 
@@ -21,7 +21,8 @@ namespace grapevine::runtime {
 namespace {
 
 privatestore::PushedSet PendingSet(const std::string& tx_id, const std::string& rwset = testing::PrivateSet("42"),
-                                  const std::string& configs = testing::ConfigsFor({"Org1MSP"}, testing::kCollection)) {
+                                   const std::string& configs = testing::ConfigsFor({"Org1MSP"},
+                                                                                    testing::kCollection)) {
   return {.name = {tx_id, testing::kChaincode, testing::kCollection},
           .rwset = base::Bytes(rwset),
           .collection_configs = base::Bytes(configs),

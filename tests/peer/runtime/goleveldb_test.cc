@@ -17,9 +17,9 @@
 #include "crypto/hash.h"
 #include "database/leveldb_index.h"
 #include "database/storage_memory.h"
-#include "os/posix_files.h"
 #include "datafolder/takeover/mirror_batch.h"
 #include "datafolder/takeover/shared_folder.h"
+#include "os/posix_files.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 

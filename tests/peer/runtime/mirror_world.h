@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "datafolder/takeover/transient_mirror.h"
 #include "ledger/block_index.h"
 #include "peer/transient_store.pb.h"
 #include "privatestore/gathering/gatherer.h"
 #include "privatestore/played_chain.h"
 #include "simulation/simulated_disk.h"
-#include "datafolder/takeover/transient_mirror.h"
 #include "support/kept_log.h"
 #include "support/private_sets.h"
 
@@ -132,13 +132,13 @@ class MirrorWorld {
 
   base::Result<void> Start(const datafolder::MirrorTarget& target = {}, const std::function<bool()>& stop_asked = {}) {
     const datafolder::MirrorSource source{.private_data = *own,
-                              .read_block =
-                                  [this](std::uint64_t number) {
-                                    ++blocks_read;
-                                    return chain.View(ledger_height.value_or(chain.height()))->Read(number);
-                                  },
-                              .stop_asked = stop_asked,
-                              .ledger_start = ledger_start};
+                                          .read_block =
+                                              [this](std::uint64_t number) {
+                                                ++blocks_read;
+                                                return chain.View(ledger_height.value_or(chain.height()))->Read(number);
+                                              },
+                                          .stop_asked = stop_asked,
+                                          .ledger_start = ledger_start};
     const auto erase = [this](const privatestore::KeyRange& keys) {
       erased.push_back(keys);
       if (during_next_erasure) std::exchange(during_next_erasure, nullptr)();

@@ -31,7 +31,8 @@ class RealOrderer : public ::testing::Test, public test::PeerWorld {
             .data_folder = (folder / "orderer").string()};
   }
   base::Result<std::unique_ptr<standalone::Orderer>> OpenOrderer(standalone::OrdererOptions options) {
-    return standalone::Orderer::Open({.loop = manual_time, .workers = workers, .files = files, .log = log}, std::move(options));
+    return standalone::Orderer::Open({.loop = manual_time, .workers = workers, .files = files, .log = log},
+                                     std::move(options));
   }
   std::string RefusalOf(standalone::OrdererOptions options) {
     const auto opened = OpenOrderer(std::move(options));
@@ -44,7 +45,8 @@ class RealOrderer : public ::testing::Test, public test::PeerWorld {
     return outcome.value();
   }
   // Sends one message without a client certificate, and waits for the first response.
-  std::unique_ptr<rpc::StreamProbe> Call(const standalone::Orderer& orderer, const char* method, const std::string& message) {
+  std::unique_ptr<rpc::StreamProbe> Call(const standalone::Orderer& orderer, const char* method,
+                                         const std::string& message) {
     std::optional<base::Result<std::unique_ptr<base::Connection>>> dialled;
     const base::Handle dial =
         transport.Dial(orderer.endpoint(), test::kDeadline, [&](auto made) { dialled = std::move(made); });

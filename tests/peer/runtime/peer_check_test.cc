@@ -15,11 +15,11 @@
 #include <utility>
 #include <vector>
 
+#include "datafolder/data_folder.h"
 #include "msp/certificate_maker.h"
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "runtime/key_exchange_check.h"
-#include "datafolder/data_folder.h"
 #include "support/listener.h"
 #include "support/peer_folder.h"
 

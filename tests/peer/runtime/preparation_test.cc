@@ -17,12 +17,12 @@
 #include "committer/snapshot_writer.h"
 #include "committer/state_builder.h"
 #include "committer/trusted_blocks.h"
-#include "privatestore/store/committed_store.h"
-#include "privatestore/taken_garbage.h"
-#include "runtime/fabric_import_world.h"
 #include "datafolder/left_out_channels.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
+#include "privatestore/store/committed_store.h"
+#include "privatestore/taken_garbage.h"
+#include "runtime/fabric_import_world.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
@@ -35,7 +35,8 @@ class PreparationTest : public FabricImportWorld {
  protected:
   // Returns the height of the only channel, or why it is not prepared.
   std::string Prepare(std::function<bool()> stop_asked = {}) {
-    const auto done = datafolder::PrepareTakeOver(files_, options_, {.log = log_.logger(), .stop_asked = std::move(stop_asked)});
+    const auto done =
+        datafolder::PrepareTakeOver(files_, options_, {.log = log_.logger(), .stop_asked = std::move(stop_asked)});
     if (!done) return done.error().message;
     const datafolder::PreparedChannel& one = done->at(0);
     return one.error ? one.error->message : one.skipped.empty() ? std::to_string(one.height) : one.skipped;
@@ -73,7 +74,7 @@ class PreparationTest : public FabricImportWorld {
     const fs::path snapshot = from_ / "snapshots/completed/mychannel" / std::to_string(last_block);
     fs::create_directories(snapshot);
     ASSERT_TRUE(committer::WriteSnapshot(files_, snapshot, "mychannel", {},
-                                        {blocks->reader(), builder->state(), blocks->height()}));
+                                         {blocks->reader(), builder->state(), blocks->height()}));
     SetFabricBlocks(3, kHeight);
     ASSERT_TRUE(ledger::WriteChainStart(files_, datafolder::ChainsFolder(from_) + "/mychannel",
                                         {.first_block = 3, .previous_hash = View(2).header.Hash().ToString()}));
@@ -204,8 +205,12 @@ TEST_F(PreparationTest, ContinuesNoLedgerOfAnotherChainOrAfterARollback) {
 
   fs::remove_all(to_);
   const base::Bytes genesis(world_.blocks.genesis());
-  ASSERT_FALSE(
-      datafolder::DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->Append({&genesis, 1}).error);
+  ASSERT_FALSE(datafolder::DataFolder::Open(files_, to_)
+                   .value()
+                   ->OpenLedger("mychannel")
+                   .value()
+                   .store->Append({&genesis, 1})
+                   .error);
   EXPECT_THAT(Prepare(), HasSubstr("another chain"));
   ASSERT_EQ(ErrorOfImport(), "");
   EXPECT_EQ(datafolder::DataFolder::Open(files_, to_).value()->ResetHeight("mychannel"), 0U);
@@ -286,7 +291,9 @@ TEST_F(PreparationTest, UsesNoStateOrPositionOfACopyThatWasRemoved) {
 }
 
 TEST_F(PreparationTest, NamesACollectionThatWillRefuseUntilTheFabricPeerHasItsData) {
-  const auto incomplete = [&] { return datafolder::PrepareTakeOver(files_, options_, {}).value().at(0).needs.value().incomplete; };
+  const auto incomplete = [&] {
+    return datafolder::PrepareTakeOver(files_, options_, {}).value().at(0).needs.value().incomplete;
+  };
   const auto [key, value] = LastFabricSet();
   Change("pvtdataStore", key, std::nullopt);
   EXPECT_EQ(incomplete().size(), 1U);
@@ -370,8 +377,10 @@ TEST_F(PreparationTest, TakesOverAChannelThatWasJoinedFromASnapshot) {
   EXPECT_EQ(Prepare(), "8");
   ASSERT_EQ(Import().value().ledgers.at(0).left_out, "");
   EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
-  EXPECT_EQ(datafolder::DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->first_block(), 3U);
-  EXPECT_THAT(datafolder::DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5).error().message, HasSubstr("too early"));
+  EXPECT_EQ(datafolder::DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->first_block(),
+            3U);
+  EXPECT_THAT(datafolder::DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5).error().message,
+              HasSubstr("too early"));
   EXPECT_GT(HeldSets(), 0U);
   const auto peer = world_.Start(world_.Options(0, 0, "data"));
   const auto& data = *peer->FindChannel("mychannel")->private_data();

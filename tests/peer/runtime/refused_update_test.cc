@@ -9,12 +9,12 @@
 
 #include "committer/stored_configs.h"
 #include "committer/trusted_blocks.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/snapshot_ledger.h"
 #include "ledger/block.h"
 #include "ordering/signing.h"
 #include "peer_world.h"
 #include "runtime/operations_peer.h"
-#include "datafolder/data_folder.h"
-#include "datafolder/snapshot_ledger.h"
 #include "support/paths.h"
 #include "support/whole_file.h"
 
@@ -95,7 +95,9 @@ class RefusedUpdateTest : public ::testing::Test {
     return all;
   }
   std::uint64_t Sequence() const { return peer_->FindConfig("mychannel")->sequence(); }
-  ledger::ChainReport Verify() { return committer::VerifyStoredChain(world_.files, folder_, folder_ + "/none").value(); }
+  ledger::ChainReport Verify() {
+    return committer::VerifyStoredChain(world_.files, folder_, folder_ + "/none").value();
+  }
 
   test::PeerWorld world_;
   testnet::BlockMaker forger_{world_.network, world_.UnreachableChannel()};
@@ -229,7 +231,8 @@ TEST_F(RefusedUpdateTest, ASnapshotIsNoPredecessorOfTheBlocksThatItCovers) {
   ASSERT_FALSE(opened.store->Append(std::span(&update, 1)).error);
   const std::string snapped = grapevine::testing::TestData() / "data-folder-2/ledgersData/chains/chains/snapped";
   const auto checked = committer::CheckStoredConfigs(
-      *opened.store, update, committer::SnapshotSource{.files = &world_.files, .folder = datafolder::SnapshotFolderOf(snapped)});
+      *opened.store, update,
+      committer::SnapshotSource{.files = &world_.files, .folder = datafolder::SnapshotFolderOf(snapped)});
   EXPECT_TRUE(checked) << checked.error().message;
 }
 

@@ -25,7 +25,8 @@ class ResetWatchTest : public ::testing::Test {
   test::PeerWorld world_;
   std::unique_ptr<RealPeer> peer_ = world_.Start(world_.Options(0, 0, "peer"));
   const std::filesystem::path mark_ = world_.folder / "marks/ledgersData/chains/chains/mychannel/__preResetHeight";
-  std::unique_ptr<datafolder::DataFolder> marks_ = datafolder::DataFolder::Open(world_.files, world_.folder / "marks").value();
+  std::unique_ptr<datafolder::DataFolder> marks_ =
+      datafolder::DataFolder::Open(world_.files, world_.folder / "marks").value();
   ResetWatch watch_{*peer_};
 };
 

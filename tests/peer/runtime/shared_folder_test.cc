@@ -15,16 +15,16 @@
 #include <vector>
 
 #include "database/leveldb_index.h"
+#include "datafolder/data_folder_check.h"
+#include "datafolder/folder_rights.h"
+#include "datafolder/takeover/fabric_folder.h"
+#include "datafolder/takeover/fabric_transient_store.h"
 #include "ledger/chain_start.h"
 #include "os/read_file.h"
 #include "peer/transient_store.pb.h"
 #include "runtime/configuration_file.h"
 #include "runtime/fabric_erasure_watch.h"
 #include "runtime/peer_world.h"
-#include "datafolder/data_folder_check.h"
-#include "datafolder/folder_rights.h"
-#include "datafolder/takeover/fabric_folder.h"
-#include "datafolder/takeover/fabric_transient_store.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 
@@ -45,7 +45,8 @@ class SharedFolderTest : public ::testing::Test {
   SharedFolderTest() { fs::copy(testing::TestData() / "fabric-folder", folder_, fs::copy_options::recursive); }
 
   base::Result<std::unique_ptr<datafolder::SharedFolder>> TakeOver() {
-    return datafolder::SharedFolder::TakeOver(world_.files, folder_.string(), "Org1MSP", base::Logger(&world_.log, "node"));
+    return datafolder::SharedFolder::TakeOver(world_.files, folder_.string(), "Org1MSP",
+                                              base::Logger(&world_.log, "node"));
   }
   // Runs the node until it has validated all blocks, and returns how many private sets it holds and how many wait.
   std::pair<std::uint64_t, std::uint64_t> RunNode(datafolder::SharedFolder* attached = nullptr) {
@@ -94,7 +95,8 @@ TEST_F(SharedFolderTest, AFabricPeerThatHasEverythingIsGivenNothing) {
     EXPECT_TRUE(TransientEntries('P').empty());
     EXPECT_EQ(FabricLedgers().at(0).height, kBlocks);
   }
-  EXPECT_TRUE(fs::equivalent(folder_ / "lifecycle/chaincodes", datafolder::OwnPartOf(folder_) + "/lifecycle/chaincodes"));
+  EXPECT_TRUE(
+      fs::equivalent(folder_ / "lifecycle/chaincodes", datafolder::OwnPartOf(folder_) + "/lifecycle/chaincodes"));
 }
 
 TEST_F(SharedFolderTest, AFabricPeerGetsTheChannelAndThePrivateDataThatItLacks) {
@@ -268,7 +270,8 @@ TEST_F(SharedFolderTest, ARunningNodeTellsWhenTheFabricPeersStoresHaveNoRemovedV
 TEST_F(SharedFolderTest, OtherUsersLoseTheirRightsToTheStoresAndTheGroupKeepsItsOwn) {
   ASSERT_TRUE(TakeOver());
   EXPECT_EQ(fs::status(folder_ / "transientstore").permissions() & fs::perms::others_all, fs::perms::none);
-  const std::vector<fs::path> stores{folder_ / "ledgersData", folder_ / "transientstore", datafolder::OwnPartOf(folder_)};
+  const std::vector<fs::path> stores{folder_ / "ledgersData", folder_ / "transientstore",
+                                     datafolder::OwnPartOf(folder_)};
   for (const fs::path& store : stores) fs::permissions(store, fs::perms::all);
   datafolder::CloseStoresToOthers(folder_, base::Logger(&world_.log, "node"));
   for (const fs::path& store : stores) {

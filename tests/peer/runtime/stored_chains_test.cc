@@ -9,9 +9,9 @@
 #include <string>
 
 #include "committer/stored_configs.h"
+#include "datafolder/snapshot_ledger.h"
 #include "msp/block_verifier.h"
 #include "os/posix_files.h"
-#include "datafolder/snapshot_ledger.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 #include "support/whole_file.h"

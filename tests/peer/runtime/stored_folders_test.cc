@@ -6,8 +6,8 @@
 #include <filesystem>
 
 #include "base/bytes.h"
-#include "runtime/peer_world.h"
 #include "datafolder/data_folder.h"
+#include "runtime/peer_world.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {

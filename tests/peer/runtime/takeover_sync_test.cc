@@ -6,9 +6,9 @@
 #include <fstream>
 #include <set>
 
+#include "datafolder/takeover/channel_copy.h"
 #include "ledger/block_files.h"
 #include "os/posix_files.h"
-#include "datafolder/takeover/channel_copy.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 

@@ -12,11 +12,11 @@
 
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
+#include "datafolder/takeover/fabric_missing_data.h"
 #include "privatestore/store/copied_index.h"
 #include "privatestore/store/imported_sets.h"
 #include "privatestore/taken_garbage.h"
 #include "runtime/mirror_world.h"
-#include "datafolder/takeover/fabric_missing_data.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
@@ -47,7 +47,8 @@ class TransientMirrorTest : public ::testing::Test {
   }
   bool EraseNextPart() { return dynamic_cast<privatestore::CopiedIndex&>(*world_.mirrored).EraseNextPart().value(); }
   static privatestore::KeyRange KeysOfIds(const std::string& first, const std::string& last) {
-    return {datafolder::TransientContentKeys("mychannel", first).first, datafolder::TransientContentKeys("mychannel", last).second};
+    return {datafolder::TransientContentKeys("mychannel", first).first,
+            datafolder::TransientContentKeys("mychannel", last).second};
   }
   static std::string HeldKey(const MirroredTransaction& transaction) {
     return std::string("mychannel") + '\0' + privatestore::kHeldKind + privatestore::PlaceKey(transaction.place);
@@ -281,8 +282,9 @@ TEST_F(TransientMirrorTest, ACompactionErasesWhatWasRemovedOnceEvenAfterARestart
   Purge("key");
   Restart();
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(Compact());
-  EXPECT_THAT(world_.erased, ElementsAre(privatestore::KeyRange(datafolder::TransientContentKeys("mychannel", "tx0").first,
-                                                               datafolder::TransientContentKeys("mychannel", "tx1").second)));
+  EXPECT_THAT(world_.erased,
+              ElementsAre(privatestore::KeyRange(datafolder::TransientContentKeys("mychannel", "tx0").first,
+                                                 datafolder::TransientContentKeys("mychannel", "tx1").second)));
 }
 
 TEST_F(TransientMirrorTest, ADroppedSetIsErasedAloneAndARequestDuringItsErasureIsKept) {
@@ -302,7 +304,8 @@ TEST_F(TransientMirrorTest, ACopyOfFormat2IsCompletedAndErasedOnce) {
   for (int i = 0; i < 3; ++i) Submit({{"key", "value"}});
   world_.fabric().Purge(transactions_[1].id, 0);  // The Fabric peer has skipped this batch.
   base::IndexBatch batch;
-  batch.Put(datafolder::MirrorKey("mychannel", datafolder::MirrorRecord::kRange), privatestore::VersionKey(1, UINT64_MAX));
+  batch.Put(datafolder::MirrorKey("mychannel", datafolder::MirrorRecord::kRange),
+            privatestore::VersionKey(1, UINT64_MAX));
   ASSERT_TRUE(world_.transient->Write(batch, true));
   for (int start = 0; start < 2; ++start) {
     Restart();
@@ -339,7 +342,8 @@ TEST_F(TransientMirrorTest, ALargeCopyErasesPurgesAtOnceAndExpiredSetsOneSliceAt
 TEST_F(TransientMirrorTest, TheErasuresThatFormat3HasLeftAreFinished) {
   world_.mirror_bytes = 2 * datafolder::TransientMirror::kEraseSliceBytes;
   base::IndexBatch batch;
-  for (const char* id : {"", "9", "abcd"}) batch.Put(datafolder::MirrorKey("mychannel", datafolder::MirrorRecord::kErase, id), "begun");
+  for (const char* id : {"", "9", "abcd"})
+    batch.Put(datafolder::MirrorKey("mychannel", datafolder::MirrorRecord::kErase, id), "begun");
   ASSERT_TRUE(world_.transient->Write(batch, true));
   Restart();
   for (const bool has_more : {true, false, false}) EXPECT_EQ(EraseNextPart(), has_more);

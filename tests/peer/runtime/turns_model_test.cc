@@ -74,9 +74,9 @@ class TurnsModel {
   base::Result<void> StartNode() {
     // The import passes the Fabric peer's own entries to the node, without a sender.
     privatestore::TransientStore imported(*world_.own, "mychannel", {});
-    auto started = datafolder::ForEachTransientSet(*world_.transient, "mychannel", [&](const privatestore::PushedSet& set) {
-      return imported.Add({&set, 1}).front();
-    });
+    auto started = datafolder::ForEachTransientSet(
+        *world_.transient, "mychannel",
+        [&](const privatestore::PushedSet& set) { return imported.Add({&set, 1}).front(); });
     if (!started) return started;
     started = world_.Start({.first_block = fabric_height_, .missing = fabric_missing_, .has_imported_entries = true});
     if (!started) return started;

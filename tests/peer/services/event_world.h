@@ -9,8 +9,8 @@
 
 #include "peer/configuration.pb.h"
 #include "services/events/block_events.h"
-#include "services/validated_chain.h"
 #include "services/listener.h"
+#include "services/validated_chain.h"
 #include "simulation/world.h"
 #include "support/kept_log.h"
 #include "testnet/block_maker.h"

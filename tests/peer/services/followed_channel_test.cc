@@ -5,8 +5,8 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "crypto/hash.h"
 #include "committer/committer_world.h"
+#include "crypto/hash.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
 #include "node/following_view.h"
 #include "privatestore/store/committed_store.h"
@@ -40,7 +40,8 @@ TEST_P(FollowedChannelTest, ListenersHearTheCodesOfFabricPeers) {
   const auto ledger =
       ledger::Ledger::Open(world.peer.environment(), disk, *index, {"chains/mychannel", "mychannel", {}, {}}).value();
   committer::testing::SimulatedStateFolder folder(disk);
-  committer::Committer committer(world.peer.environment(), *ledger, folder, "mychannel", {.database = golden.database()});
+  committer::Committer committer(world.peer.environment(), *ledger, folder, "mychannel",
+                                 {.database = golden.database()});
   std::vector<base::Handle> commits;
   for (const base::Bytes& block : golden.blocks()) {
     commits.push_back(ledger->Commit(block, [&](const base::Result<void>& stored) {

@@ -11,8 +11,8 @@
 #include "rpc/client.h"
 #include "rpc/server.h"
 #include "services/events/block_events.h"
-#include "services/validated_chain.h"
 #include "services/listener.h"
+#include "services/validated_chain.h"
 #include "support/seeds.h"
 #include "testnet/block_maker.h"
 

@@ -124,7 +124,8 @@ TEST(OrdererBlocks, AReaderWithoutARoleIsServedWithAWarningUnlessRolesAreRequire
   const OrdererBlocks deliver(environment, world.node.server(), world.channels);
   testnet::Organization plain = world.network.orderer_organization();  // Its members are Readers, but get no events.
   plain.has_node_ous = false;
-  world.chain.Add(Validated(world.blocks.NextConfig({{{"Orderer", "OrdererOrg"}, "MSP", testnet::MspValue(plain, {})}})));
+  world.chain.Add(
+      Validated(world.blocks.NextConfig({{{"Orderer", "OrdererOrg"}, "MSP", testnet::MspValue(plain, {})}})));
   const auto ask = [&](const testnet::Member& member) {
     const auto listener = world.Listen(Following(4), member);
     world.Run();

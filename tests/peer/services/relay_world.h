@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "orderer/ab.pb.h"
-#include "services/validated_chain.h"
 #include "services/listener.h"
 #include "services/relay/orderer_blocks.h"
 #include "services/relay/orderer_broadcast.h"
+#include "services/validated_chain.h"
 #include "simulation/orderer_dialer.h"
 #include "simulation/world.h"
 #include "testnet/block_maker.h"

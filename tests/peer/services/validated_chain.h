@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/executor.h"
-#include "common/common.pb.h"
 #include "committer/channel_view.h"
 #include "committer/empty_state.h"
+#include "common/common.pb.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "services/done.h"
@@ -129,7 +129,7 @@ class ValidatedChain final : public committer::ChannelView {
       return chain_.state.history;
     }
     base::Result<std::optional<committer::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
-                                                                    base::ByteView key) const override {
+                                                                     base::ByteView key) const override {
       const auto found = chain_.state.private_data.find(key);
       if (found == chain_.state.private_data.end()) return std::nullopt;
       return committer::PrivateValue{.value = found->second, .version = {}};

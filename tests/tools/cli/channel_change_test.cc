@@ -6,13 +6,13 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "cli/random_changes.h"
 #include "base/base64.h"
+#include "cli/random_changes.h"
+#include "client/decoding/config_changes.h"
 #include "client/policy_text.h"
 #include "client/reconfig/harm.h"
 #include "client/reconfig/organization_json.h"
 #include "client/reconfig/signers.h"
-#include "client/decoding/config_changes.h"
 #include "orderer/configuration.pb.h"
 #include "support/seeds.h"
 

@@ -15,9 +15,9 @@
 #include <utility>
 
 #include "cli/commands.h"
+#include "datafolder/data_folder.h"
 #include "os/posix_files.h"
 #include "privatestore/store/committed_store.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::tools {
 namespace {

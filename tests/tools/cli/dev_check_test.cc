@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/temporary_folder.h"
 #include "base/base64.h"
+#include "cli/temporary_folder.h"
 #include "dev/check/cause_search.h"
 #include "dev/check/conflict_risks.h"
 #include "dev/check/mistakes.h"

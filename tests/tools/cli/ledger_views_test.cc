@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "cli/validating_peer.h"
-#include "client/printable.h"
 #include "client/decoding/state_report.h"
+#include "client/printable.h"
 
 namespace grapevine::tools {
 namespace {

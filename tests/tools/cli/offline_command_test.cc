@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "cli/validating_peer.h"
+#include "datafolder/data_folder_check.h"
+#include "datafolder/disk_space.h"
 #include "ledger/sealed_files.h"
 #include "os/folder_owner.h"
 #include "runtime/operations_peer.h"
-#include "datafolder/data_folder_check.h"
-#include "datafolder/disk_space.h"
 
 namespace grapevine::tools {
 namespace {

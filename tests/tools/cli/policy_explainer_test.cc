@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/validating_peer.h"
+#include "committer/empty_state.h"
 #include "crypto/hash.h"
 #include "dev/calls/remedies.h"
-#include "committer/empty_state.h"
 #include "state/memory_state.h"
 #include "validation/chain_validator.h"
 

@@ -7,10 +7,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/commands.h"
-#include "cli/network_folder.h"
 #include "base/metrics.h"
 #include "base/random.h"
+#include "cli/commands.h"
+#include "cli/network_folder.h"
 #include "delivery/deliver_client.h"
 #include "delivery/orderer_endpoints.h"
 #include "msp/block.h"

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/validating_peer.h"
 #include "admin/stalled_siblings.h"
+#include "cli/validating_peer.h"
 
 namespace grapevine::tools {
 namespace {

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "cli/validating_peer.h"
+#include "datafolder/snapshot_maker.h"
 #include "os/folder_draft.h"
 #include "os/posix_files.h"
-#include "datafolder/snapshot_maker.h"
 
 namespace grapevine::tools {
 namespace {

@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "cli/validating_peer.h"
-#include "crypto/hash.h"
 #include "client/decoding/transaction_lines.h"
+#include "crypto/hash.h"
 
 namespace grapevine::tools {
 namespace {

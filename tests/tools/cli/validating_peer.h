@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "admin/admin_service.h"
 #include "cli/command_line.h"
 #include "cli/commands.h"
-#include "admin/admin_service.h"
 #include "runtime/peer_world.h"
 
 namespace grapevine::tools {

@@ -28,7 +28,7 @@ struct SetWriterParts {
   base::KeyValueIndex& index;
   ledger::BlockReader blocks;  // the ledger's blocks, `height` of them
   std::uint64_t height = 0;
-  std::string organization;        // own MSP id
+  std::string organization;       // own MSP id
   committer::GetStateView chain;  // empty: nothing is validated here, and sets are kept as they were pushed
   // The store of the channel's previous writer, whose last job the new one waits for. Null: there was none.
   std::weak_ptr<const void>* previous_store = nullptr;

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "committer/validated_blocks.h"
 #include "committer/snapshot_files.h"
+#include "committer/validated_blocks.h"
 #include "privatestore/store/index_walk.h"
 
 namespace grapevine::privatestore {

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "committer/state_view.h"
 #include "committer/snapshot_reader.h"
+#include "committer/state_view.h"
 #include "privatestore/sets/collection_rights.h"
 #include "privatestore/store/committed_store.h"
 

@@ -240,7 +240,7 @@ Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, Byt
 }
 
 Result<std::shared_ptr<committer::PrivateCursor>> HeldState::OpenPrivate(ByteView chaincode, ByteView collection,
-                                                                        const query::IndexRange& range) const {
+                                                                         const query::IndexRange& range) const {
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
   GRAPEVINE_TRY(CheckQueryMayAnswer(*sets_, *this, CollectionName(chaincode, collection)));

@@ -81,8 +81,8 @@ class HeldState : public committer::ValidatedBlocks {
   base::Result<void> ScanPrivate(base::ByteView chaincode, base::ByteView collection, base::ByteView start,
                                  base::ByteView end, const VisitPrivate& visit) const override;
   base::Result<std::shared_ptr<committer::PrivateCursor>> OpenPrivate(base::ByteView chaincode,
-                                                                     base::ByteView collection,
-                                                                     const query::IndexRange& range) const override;
+                                                                      base::ByteView collection,
+                                                                      const query::IndexRange& range) const override;
 
  private:
   std::optional<CommittedReader> sets_;

@@ -195,7 +195,8 @@ class LackingKeys {
       GRAPEVINE_ASSIGN(auto&& keys, state_.KeysOf(collection_.first, collection_.second, after, kUnseenKeysAtOnce));
       if (keys.empty()) break;
       after = keys.back().key_hash;
-      std::ranges::sort(keys, {}, [](const committer::HashedKey& key) { return std::pair(key.block, key.transaction); });
+      std::ranges::sort(keys, {},
+                        [](const committer::HashedKey& key) { return std::pair(key.block, key.transaction); });
       for (const committer::HashedKey& key : keys) {
         if (auto checked = key.block >= first ? CheckValue(key) : Result<void>(); !checked || is_over_) return checked;
       }
@@ -242,8 +243,8 @@ namespace {
 // A key that is older than a complete state had its value there, and keeps it while it lives. So only the blocks since
 // the last verdict are checked.
 Result<std::optional<committer::HashedKey>> FindRefusingKey(const CommittedReader& sets,
-                                                           const committer::StateView& state,
-                                                           const CollectionName& collection) {
+                                                            const committer::StateView& state,
+                                                            const CollectionName& collection) {
   QueryGuard* const guard = sets.guard();
   const std::uint64_t height = state.height();
   if (guard == nullptr || guard->accepts_every_loss) return std::nullopt;

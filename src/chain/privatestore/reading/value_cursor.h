@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "committer/state_view.h"
 #include "committer/private_cursor.h"
+#include "committer/state_view.h"
 #include "privatestore/store/committed_store.h"
 #include "privatestore/store/exact_index.h"
 #include "privatestore/store/removed_sets.h"

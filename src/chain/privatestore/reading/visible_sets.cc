@@ -151,8 +151,8 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
   collection->set_rwset(std::move(rwset));
 }
 
-Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, committer::StateView& chain,
-                                        std::uint64_t block, const IsMemberBy& is_member) {
+Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, committer::StateView& chain, std::uint64_t block,
+                                        const IsMemberBy& is_member) {
   GRAPEVINE_TRY(reader.CheckNothingLost(block));
   Visibility visibility(reader, chain, is_member);
   GRAPEVINE_TRY(visibility.CheckNothingMissing(block));

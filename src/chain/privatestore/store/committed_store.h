@@ -349,8 +349,8 @@ class CommittedStore : public CommittedReader {
 
   // Does and writes the next part of the work on the indexes. `wanted` has the indexes of fields, or is null if they
   // are not known. No query reads a world state below the height `oldest_reader`.
-  base::Result<IndexWork> UpdateIndexes(const committer::StateView& chain,
-                                        const std::vector<IndexedCollection>* wanted, std::uint64_t oldest_reader);
+  base::Result<IndexWork> UpdateIndexes(const committer::StateView& chain, const std::vector<IndexedCollection>* wanted,
+                                        std::uint64_t oldest_reader);
 
   // Sets where queries learn for which world states the index by key is exact. By default they check every row.
   void SetExactIndex(std::shared_ptr<ExactIndex> exact) { exact_ = std::move(exact); }

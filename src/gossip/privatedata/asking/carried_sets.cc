@@ -38,8 +38,9 @@ void CarriedSets::AddTransaction(const wire::PkiId& sender, std::uint64_t block,
     const std::size_t bytes = CarriedBytes(chaincode, collection, rwset);
     if (rwset.empty() || bytes_ + bytes > max_bytes_) return;
     // The copy keeps the blocks of the response out of memory.
-    const auto added = sets_.emplace(privatestore::SetPlace{block, index, std::string(chaincode), std::string(collection)},
-                                     Set{sender, base::Bytes::Copy(rwset), executor_.Now()});
+    const auto added =
+        sets_.emplace(privatestore::SetPlace{block, index, std::string(chaincode), std::string(collection)},
+                      Set{sender, base::Bytes::Copy(rwset), executor_.Now()});
     if (added.second) bytes_ += bytes;
   };
   ForEachCarried(payload, [&](const wire::Field& index, base::ByteView transaction) {

@@ -50,7 +50,8 @@ void Givers::Update(const std::vector<channel::ChannelMember>& members) {
                 [](const auto& entry) { return !entry.second.is_member && entry.second.state == State::kFree; });
 }
 
-std::optional<Givers::Choice> Givers::Choose(const privatestore::MissingSet& set, const PeersAsked& asked, base::SteadyTime now,
+std::optional<Givers::Choice> Givers::Choose(const privatestore::MissingSet& set, const PeersAsked& asked,
+                                             base::SteadyTime now,
                                              const std::function<bool(const wire::PkiId&)>& occupied) const {
   using Rank = std::tuple<bool, bool, bool, int, bool, std::uint64_t>;
   std::optional<std::pair<Rank, Choice>> best;

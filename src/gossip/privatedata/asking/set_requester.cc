@@ -268,7 +268,8 @@ void SetRequester::Received(const comm::ReceivedMessage& message) {
 }
 
 // What this peer was asked for, once.
-void SetRequester::Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<privatestore::ReceivedSet>& received) {
+void SetRequester::Take(const wire::PrivateDataElement& element, Answer& answer,
+                        std::vector<privatestore::ReceivedSet>& received) {
   const auto found = wanted_.find(privatestore::PlaceOf(element.digest));
   if (found == wanted_.end() || found->second->set.tx_id != element.digest.tx_id) return;
   const WantedPtr& wanted = found->second;

@@ -13,11 +13,11 @@
 #include "base/bytes.h"
 #include "base/environment.h"
 #include "channel/gossip_service.h"
-#include "spreading/request_budget.h"
-#include "spreading/transfer_watch.h"
 #include "privatedata/asking/givers.h"
 #include "privatestore/config.h"
 #include "privatestore/sets/missing_set.h"
+#include "spreading/request_budget.h"
+#include "spreading/transfer_watch.h"
 
 namespace grapevine::privatedata {
 
@@ -34,13 +34,16 @@ class SetRequester {
     // Sets have come. Call `done` once, with whether each of them is right: for those that are not others are asked.
     // Nothing, or destroying `done`, means that nobody knows: others are asked likewise, and nobody is blamed. What is
     // right is not asked for any more.
-    std::function<void(std::vector<privatestore::ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done)>
+    std::function<void(std::vector<privatestore::ReceivedSet> sets,
+                       std::move_only_function<void(const std::vector<bool>&)> done)>
         received;
     // Everybody who can have this set and answers has been asked in vain; nobody, if nobody is there. It is not asked
     // for any more.
     std::function<void(const privatestore::MissingSet& set, const std::vector<wire::PkiId>& asked)> not_found;
     // Returns whether applications wait for a set. The other sets are the backlog, which goes last.
-    std::function<bool(const privatestore::SetPlace& place)> is_awaited = [](const privatestore::SetPlace&) { return true; };
+    std::function<bool(const privatestore::SetPlace& place)> is_awaited = [](const privatestore::SetPlace&) {
+      return true;
+    };
   };
 
   SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,

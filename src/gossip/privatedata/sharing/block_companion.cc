@@ -40,7 +40,8 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const privatestor
   privatestore::RightsFinder finder(chain, stored_height);
   for (Held& set : held) {
     GRAPEVINE_ASSIGN(auto&& rights, finder.Find({set.place.chaincode, set.place.collection}, set.place.block));
-    if (!privatestore::HasExpired(set.place.block, rights.block_to_live, chain.height())) set.policies = std::move(rights.policies);
+    if (!privatestore::HasExpired(set.place.block, rights.block_to_live, chain.height()))
+      set.policies = std::move(rights.policies);
   }
   return held;
 }

@@ -37,8 +37,9 @@ void CountRefusedPush(base::Metrics& metrics, const char* reason) {
 }  // namespace
 
 PushReceiver::PushReceiver(base::Environment environment, channel::GossipService& gossip, msp::MessageCrypto& crypto,
-                           const ledger::Ledger& ledger, privatestore::SetWriter& writer, FindUndefinedCollection is_undefined,
-                           std::string channel, const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits)
+                           const ledger::Ledger& ledger, privatestore::SetWriter& writer,
+                           FindUndefinedCollection is_undefined, std::string channel,
+                           const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits)
     : environment_(std::move(environment)),
       gossip_(gossip),
       crypto_(crypto),

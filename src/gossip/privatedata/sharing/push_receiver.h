@@ -28,7 +28,8 @@ class PushReceiver {
  public:
   PushReceiver(base::Environment environment, channel::GossipService& gossip, msp::MessageCrypto& crypto,
                const ledger::Ledger& ledger, privatestore::SetWriter& writer, FindUndefinedCollection is_undefined,
-               std::string channel, const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits);
+               std::string channel, const privatestore::PrivateDataConfig& config,
+               privatestore::PrivateDataLimits limits);
 
  private:
   void Received(const comm::ReceivedMessagePtr& push);

@@ -66,8 +66,8 @@ bool IsAnswerFinal(const SetReaders& readers, std::uint64_t block) {
 // A transaction that sets only a key's policy gives the key its version, but an older set has the value. A requester
 // cannot ask for that set if it has expired, or if the requester knows only a snapshot, which has no transaction ids.
 // So the older set is added unasked, with its own rights. Fabric's peers ignore it.
-Result<void> AddSetsOfValues(const SetReaders& readers, privatestore::RightsFinder& rights, const PrivateDataDigest& digest,
-                             base::ByteView rwset, std::vector<FoundSet>& sets) {
+Result<void> AddSetsOfValues(const SetReaders& readers, privatestore::RightsFinder& rights,
+                             const PrivateDataDigest& digest, base::ByteView rwset, std::vector<FoundSet>& sets) {
   const privatestore::CollectionName collection(digest.chaincode, digest.collection);
   const state::Version own{digest.block, digest.tx_in_block};
   privatestore::ValueFinder values(readers.committed, collection);
@@ -78,7 +78,8 @@ Result<void> AddSetsOfValues(const SetReaders& readers, privatestore::RightsFind
     GRAPEVINE_ASSIGN(const auto& version, key ? values.Find(*key, own) : std::nullopt);
     if (!version || !versions.insert(*version).second) continue;
     GRAPEVINE_ASSIGN(auto&& admitted, rights.Find(collection, version->block));
-    if (!digest.tx_id.empty() && !privatestore::HasExpired(version->block, admitted.block_to_live, readers.chain->height())) {
+    if (!digest.tx_id.empty() &&
+        !privatestore::HasExpired(version->block, admitted.block_to_live, readers.chain->height())) {
       continue;
     }
     const PrivateDataDigest older{.tx_id = {},
@@ -91,8 +92,8 @@ Result<void> AddSetsOfValues(const SetReaders& readers, privatestore::RightsFind
   return {};
 }
 
-Result<void> AddUnlessExpired(const SetReaders& readers, privatestore::RightsFinder& rights, const PrivateDataDigest& digest,
-                              base::ByteView rwset, std::vector<FoundSet>& sets) {
+Result<void> AddUnlessExpired(const SetReaders& readers, privatestore::RightsFinder& rights,
+                              const PrivateDataDigest& digest, base::ByteView rwset, std::vector<FoundSet>& sets) {
   GRAPEVINE_ASSIGN(auto&& admitted, rights.Find({digest.chaincode, digest.collection}, digest.block));
   if (privatestore::HasExpired(digest.block, admitted.block_to_live, readers.chain->height())) return {};
   if (digest.tx_id.empty() || admitted.block_to_live > 0) {
@@ -160,7 +161,8 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
     const auto named = names.Find(digest);
     if (!named && !is_before_ledger) continue;
     const bool is_committed = is_before_ledger || (rights && named->hash);
-    GRAPEVINE_ASSIGN(const auto& held, is_committed ? readers.committed.Read(privatestore::PlaceOf(digest)) : std::nullopt);
+    GRAPEVINE_ASSIGN(const auto& held,
+                     is_committed ? readers.committed.Read(privatestore::PlaceOf(digest)) : std::nullopt);
     if (held) {
       GRAPEVINE_TRY(AddUnlessExpired(readers, *rights, digest, *held, found.sets));
       continue;

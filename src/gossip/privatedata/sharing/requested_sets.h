@@ -21,8 +21,8 @@ struct SetReaders {
   privatestore::TransientReader pushed;
   privatestore::CommittedReader committed;
   std::shared_ptr<committer::StateView> chain;  // It is null unless the store is known to be this chain's.
-  std::uint64_t collections_height = 0;          // The newest policies are known from this height on.
-  std::uint64_t waiting_from = 0;                // Sets of blocks from here on may wait for their comparison.
+  std::uint64_t collections_height = 0;         // The newest policies are known from this height on.
+  std::uint64_t waiting_from = 0;               // Sets of blocks from here on may wait for their comparison.
 };
 
 // These digests name one block. There is at least one.
@@ -30,8 +30,8 @@ using WantedSets = std::vector<wire::PrivateDataDigest>;
 
 struct FoundSet {
   wire::PrivateDataDigest digest;
-  std::optional<privatestore::StoredSet> pushed;    // It is empty for the committed set at the digest's place.
-  std::vector<std::string> policies;  // The requester must satisfy one of them.
+  std::optional<privatestore::StoredSet> pushed;  // It is empty for the committed set at the digest's place.
+  std::vector<std::string> policies;              // The requester must satisfy one of them.
 };
 
 struct FoundSets {

@@ -208,8 +208,8 @@ void SetDistributor::Pushed(std::uint64_t id, std::size_t index, const std::vect
   StepEnded(id);
 }
 
-// Stores the set as if it had been pushed here. A peer that validates behind its ledger must not count the age of new data
-// from there.
+// Stores the set as if it had been pushed here. A peer that validates behind its ledger must not count the age of new
+// data from there.
 void SetDistributor::Keep(std::uint64_t id, std::size_t index) {
   Distribution& distribution = distributions_.at(id);
   const EndorsedSet& set = distribution.shares[index].set;

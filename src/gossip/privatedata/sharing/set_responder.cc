@@ -38,8 +38,8 @@ void AddEmptyElements(const std::vector<PrivateDataDigest>& digests, const std::
 // Answers either the backlog or the other requests, so that commits do not queue behind reconciliation.
 class SetResponder::Impl {
  public:
-  Impl(base::Environment environment, SetResponderParts parts, std::string channel, privatestore::PrivateDataLimits limits,
-       bool serves_backlog);
+  Impl(base::Environment environment, SetResponderParts parts, std::string channel,
+       privatestore::PrivateDataLimits limits, bool serves_backlog);
 
  private:
   using Id = statetransfer::AnswerTurns::Id;

@@ -22,7 +22,7 @@ struct SetResponderParts {
   const ledger::Ledger& ledger;
   base::KeyValueIndex& index;
   privatestore::SetWriter& writer;
-  committer::GetStateView chain;                          // empty: nothing is validated here
+  committer::GetStateView chain;                           // empty: nothing is validated here
   std::function<std::uint64_t()> collections_height = {};  // PrivateDataParts describes it.
 };
 
@@ -33,7 +33,8 @@ struct SetResponderParts {
 // requests beyond the bounds are dropped and counted. Internal to the library. One executor; destroying it stops it.
 class SetResponder {
  public:
-  SetResponder(base::Environment environment, SetResponderParts parts, std::string channel, privatestore::PrivateDataLimits limits);
+  SetResponder(base::Environment environment, SetResponderParts parts, std::string channel,
+               privatestore::PrivateDataLimits limits);
   ~SetResponder();
   SetResponder(const SetResponder&) = delete;
   SetResponder& operator=(const SetResponder&) = delete;

@@ -89,7 +89,8 @@ void MissingTable::Update(const privatestore::StoreOutcome& outcome, base::Stead
   }
   for (const auto& [place, record] : outcome.listed_missing) {
     // The wait begins anew, because a peer that is down or cannot store fetches nothing.
-    if (record.is_awaited) Add(privatestore::DescribeMissing(place, record, {}), /*is_new=*/true, /*is_described=*/false);
+    if (record.is_awaited)
+      Add(privatestore::DescribeMissing(place, record, {}), /*is_new=*/true, /*is_described=*/false);
   }
   for (const privatestore::OvertakenSet& set : outcome.overtaken) Overtake(set);
   for (const privatestore::SetPlace& place : outcome.arrived) {
@@ -115,7 +116,8 @@ void MissingTable::Add(const privatestore::MissingSet& set, bool is_new, bool is
 }
 
 // Adds the set, or the stand-in at `place`, to the fetch of its block.
-MissingTable::Entry& MissingTable::BeginWait(const privatestore::MissingSet& set, const privatestore::SetPlace& place, bool is_new) {
+MissingTable::Entry& MissingTable::BeginWait(const privatestore::MissingSet& set, const privatestore::SetPlace& place,
+                                             bool is_new) {
   Fetch& fetch = fetches_.try_emplace(place.block, Fetch{.since = now_}).first->second;
   timeouts_.emplace(fetch.renewed, place.block);
   if (is_new) fetch.holders.Add(set);
@@ -232,7 +234,8 @@ bool MissingTable::NeedsReached(const privatestore::SetPlace& place) const {
 
 // Retries go before later sets, because data of later blocks does not restart their timeouts. So that lost sets cannot
 // keep later ones from their turn, each refusal of an earlier attempt prolongs the rest, until the turn brings data.
-void MissingTable::NotFound(const privatestore::SetPlace& place, std::size_t asked_peers, bool has_waited, base::SteadyTime now) {
+void MissingTable::NotFound(const privatestore::SetPlace& place, std::size_t asked_peers, bool has_waited,
+                            base::SteadyTime now) {
   now_ = now;
   Entry* const entry = FindEntry(place);
   if (entry == nullptr || !IsInAttempt(*entry)) return;
@@ -291,7 +294,8 @@ void MissingTable::EndWait(Entry& entry) {
 void MissingTable::EndFleeting(base::SteadyTime now) {
   now_ = now;
   if (config_.waits_one_round) return;  // Only listeners wait that long.
-  for (std::uint64_t block = FirstBlock(kFleeting); block != privatestore::kNoOutage; block = FirstBlock(kFleeting, block + 1)) {
+  for (std::uint64_t block = FirstBlock(kFleeting); block != privatestore::kNoOutage;
+       block = FirstBlock(kFleeting, block + 1)) {
     const Fetch& fetch = fetches_.at(block);
     if (now - fetch.since < kFleetingWait || Reaches(fetch.holders)) continue;
     actions_.has_changed = true;
@@ -393,7 +397,7 @@ bool MissingTable::IsPending(std::uint64_t block) const {
 }
 
 const privatestore::SetPlace* MissingTable::FindAwaited(const state::Version& first, const state::Version& last,
-                                          const privatestore::CollectionName* collection) const {
+                                                        const privatestore::CollectionName* collection) const {
   for (auto entry = indexes_[kAwaited].lower_bound(StartOfBlock(first.block)); entry != indexes_[kAwaited].end();
        ++entry) {
     const privatestore::SetPlace& set = (*entry)->set.place;

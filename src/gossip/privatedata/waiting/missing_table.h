@@ -81,17 +81,18 @@ class MissingTable {
     std::vector<privatestore::MissingSet> missing{};
   };
   struct Actions {
-    std::vector<privatestore::MissingSet> ask{};            // Report each of these to NotFound or Received.
-    std::vector<privatestore::SetPlace> overdue{};          // The store must not await these again after a restart.
-    std::vector<EndedFetch> ended{};          // These fetches are complete, or have timed out.
-    std::vector<std::uint64_t> reconciled{};  // A set of each of these blocks has come after its fetch.
-    bool has_changed = false;                 // A wait or a first attempt may have ended.
-    bool owes_round = false;                  // A set was left out before any peer was asked for it.
-    base::SteadyTime deadline = kNever;       // Call Advance then.
-    std::uint64_t outage = privatestore::kNoOutage;         // The present outage has begun at this block.
+    std::vector<privatestore::MissingSet> ask{};     // Report each of these to NotFound or Received.
+    std::vector<privatestore::SetPlace> overdue{};   // The store must not await these again after a restart.
+    std::vector<EndedFetch> ended{};                 // These fetches are complete, or have timed out.
+    std::vector<std::uint64_t> reconciled{};         // A set of each of these blocks has come after its fetch.
+    bool has_changed = false;                        // A wait or a first attempt may have ended.
+    bool owes_round = false;                         // A set was left out before any peer was asked for it.
+    base::SteadyTime deadline = kNever;              // Call Advance then.
+    std::uint64_t outage = privatestore::kNoOutage;  // The present outage has begun at this block.
   };
 
-  MissingTable(base::Duration patience, const privatestore::PrivateDataConfig& config, const privatestore::PrivateDataLimits& limits)
+  MissingTable(base::Duration patience, const privatestore::PrivateDataConfig& config,
+               const privatestore::PrivateDataLimits& limits)
       : patience_(patience), config_(config), limits_(limits) {}
   MissingTable(const MissingTable&) = delete;
   MissingTable& operator=(const MissingTable&) = delete;
@@ -122,7 +123,7 @@ class MissingTable {
   bool IsPending(std::uint64_t block) const;
   // Returns the first awaited set of these transactions, both included, or null. Without `collection` any one counts.
   const privatestore::SetPlace* FindAwaited(const state::Version& first, const state::Version& last,
-                              const privatestore::CollectionName* collection = nullptr) const;
+                                            const privatestore::CollectionName* collection = nullptr) const;
   // Returns whether a set of a block below `height` is in its first attempt.
   bool IsFetchingBelow(std::uint64_t height) const { return FirstBlock(kFirst) < height; }
   // Returns when an awaited set of a block below `end` has last arrived. Times older than `patience` may be forgotten.
@@ -177,7 +178,9 @@ class MissingTable {
 
   static std::bitset<kGroups> GroupsOf(const Record& record);
   void File(Entry& entry);
-  Entry* FindEntry(const privatestore::SetPlace& place) { return const_cast<Entry*>(static_cast<const Entry*>(Find(place))); }
+  Entry* FindEntry(const privatestore::SetPlace& place) {
+    return const_cast<Entry*>(static_cast<const Entry*>(Find(place)));
+  }
   std::size_t Count(std::size_t group) const { return indexes_[group].size(); }
   std::size_t Busy(bool is_urgent) const { return Count(kDue + is_urgent) + Count(kAsked + is_urgent); }
   std::uint64_t FirstBlock(Group group, std::uint64_t from = 0) const;

@@ -54,7 +54,8 @@ class SetCollector {
   base::SteadyTime Now() const { return environment_.executor.Now(); }
   void Act();
   void Update(const privatestore::StoreOutcome& outcome);
-  void Received(std::vector<privatestore::ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done);
+  void Received(std::vector<privatestore::ReceivedSet> sets,
+                std::move_only_function<void(const std::vector<bool>&)> done);
   void NotFound(const privatestore::MissingSet& set, const std::vector<wire::PkiId>& asked);
   void FindReached();
   void LookLater();

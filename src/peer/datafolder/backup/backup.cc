@@ -13,8 +13,6 @@
 #include "committer/snapshot_reader.h"
 #include "committer/stored_configs.h"
 #include "committer/trusted_blocks.h"
-#include "ledger/sealed_files.h"
-#include "os/posix_files.h"
 #include "datafolder/backup/block_backup.h"
 #include "datafolder/backup/private_backup.h"
 #include "datafolder/backup/restore.h"
@@ -23,6 +21,8 @@
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
+#include "ledger/sealed_files.h"
+#include "os/posix_files.h"
 
 namespace grapevine::datafolder {
 

@@ -6,10 +6,10 @@
 #include <system_error>
 #include <utility>
 
+#include "datafolder/takeover/shared_folder.h"
 #include "ledger/chain_start.h"
 #include "ledger/sealed_files.h"
 #include "os/remove_folder.h"
-#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::datafolder {
 

@@ -5,9 +5,9 @@
 
 #include "base/damage_mark.h"
 #include "database/rocksdb_checkpoint.h"
-#include "privatestore/store/committed_store.h"
 #include "datafolder/backup/private_loss.h"
 #include "datafolder/backup/restore.h"
+#include "privatestore/store/committed_store.h"
 
 namespace grapevine::datafolder {
 
@@ -120,8 +120,8 @@ Result<PrivateStoreClaim> ReadStoreClaim(base::KeyValueIndex& index, const std::
   return claim;
 }
 
-Result<void> CheckPrivateChannel(BackupDraft& draft, const std::string& channel, const Result<runtime::RocksDbCopy>& previous,
-                                 base::KeyValueIndex& now) {
+Result<void> CheckPrivateChannel(BackupDraft& draft, const std::string& channel,
+                                 const Result<runtime::RocksDbCopy>& previous, base::KeyValueIndex& now) {
   GRAPEVINE_ASSIGN(const auto& claim, ReadStoreClaim(now, channel, draft.report()));
   draft.next().channels[channel].gathered = claim.gathered;
   const auto& kept = draft.previous().contents().channels;

@@ -21,7 +21,8 @@ using base::Result;
 namespace {
 
 // The keys of these kinds begin with a place, and their values are sets.
-constexpr char kPlacedSetKinds[] = {privatestore::kHeldKind, privatestore::kImportedKind, privatestore::kEarlierSetKind};
+constexpr char kPlacedSetKinds[] = {privatestore::kHeldKind, privatestore::kImportedKind,
+                                    privatestore::kEarlierSetKind};
 constexpr std::size_t kMaxSoughtUncommittedSets = 200'000;
 constexpr std::size_t kComparedMissingSets = 1000;
 
@@ -192,7 +193,7 @@ class PrivateComparison {
   privatestore::CommittedStore store_;  // It reads `now_`.
   privatestore::GatherProgress progress_;
   std::map<privatestore::CollectionName, std::uint64_t> lifetimes_;  // A set expires so many blocks after its own.
-  std::set<SetPlace> renewed_;                                      // These sets outlive that block.
+  std::set<SetPlace> renewed_;                                       // These sets outlive that block.
   PrivateLoss loss_;
 };
 

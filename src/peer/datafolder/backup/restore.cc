@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "committer/new_ledger_note.h"
+#include "datafolder/backup/backup_draft.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/takeover/shared_folder.h"
 #include "ledger/block_files.h"
 #include "ledger/chain_start.h"
 #include "ledger/sealed_files.h"
 #include "os/copy_file.h"
-#include "datafolder/backup/backup_draft.h"
-#include "datafolder/data_folder.h"
-#include "datafolder/takeover/shared_folder.h"
 
 namespace grapevine::datafolder {
 

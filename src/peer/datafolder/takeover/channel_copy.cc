@@ -10,19 +10,19 @@
 #include <utility>
 #include <vector>
 
-#include "crypto/hash.h"
 #include "committer/snapshot_reader.h"
 #include "committer/trusted_blocks.h"
+#include "crypto/hash.h"
+#include "datafolder/left_out_channels.h"
+#include "datafolder/snapshot_ledger.h"
+#include "datafolder/takeover/fabric_snapshots.h"
+#include "datafolder/takeover/import_step.h"
 #include "ledger/block_files.h"
 #include "ledger/chain_start.h"
 #include "ledger/sealed_files.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
 #include "privatestore/store/imported_sets.h"
-#include "datafolder/left_out_channels.h"
-#include "datafolder/snapshot_ledger.h"
-#include "datafolder/takeover/fabric_snapshots.h"
-#include "datafolder/takeover/import_step.h"
 
 namespace grapevine::datafolder {
 
@@ -186,7 +186,7 @@ class ChannelCopier {
     if (done) done = files_.MakeFolder(SnapshotFolderOf(folder_));
     if (done) {
       done = committer::CopySnapshot({.files = &files_, .folder = snapshot->folder}, info, files_,
-                                    SnapshotFolderOf(folder_), control_.stop);
+                                     SnapshotFolderOf(folder_), control_.stop);
     }
     if (!done && (done.error().code == ErrorCode::kCorrupt || done.error().code == ErrorCode::kNotFound)) {
       GRAPEVINE_TRY(runtime::RemoveFolder(folder_));

@@ -9,15 +9,15 @@
 #include <utility>
 
 #include "database/leveldb_index.h"
+#include "datafolder/takeover/fabric_folder.h"
+#include "datafolder/takeover/fabric_garbage.h"
+#include "datafolder/takeover/fabric_removal.h"
+#include "datafolder/takeover/mirror_batch.h"
 #include "ledger/chain_start.h"
 #include "os/read_file.h"
 #include "privatestore/reading/completeness.h"
 #include "privatestore/store/imported_sets.h"
 #include "privatestore/store/query_guard.h"
-#include "datafolder/takeover/fabric_folder.h"
-#include "datafolder/takeover/fabric_garbage.h"
-#include "datafolder/takeover/fabric_removal.h"
-#include "datafolder/takeover/mirror_batch.h"
 
 namespace grapevine::datafolder {
 
@@ -223,7 +223,9 @@ class FabricEraser::Round {
     }
   }
 
-  runtime::LevelDbIndex& DatabaseOf(FabricStore store) const { return store == kFabricSets ? *eraser_.sets_ : *eraser_.state_; }
+  runtime::LevelDbIndex& DatabaseOf(FabricStore store) const {
+    return store == kFabricSets ? *eraser_.sets_ : *eraser_.state_;
+  }
 
   Result<void> Work() {
     GRAPEVINE_TRY(eraser_.Open());
@@ -394,14 +396,17 @@ std::string FabricEraser::Openings() const {
 Result<void> FabricEraser::Open() {
   if (sets_ != nullptr) return {};
   if (!std::exchange(has_read_note_, true)) {
-    const std::string note = runtime::ReadFile(own_folder_ + "/" + kCleanChannelsNote, "the note of an erasure").value_or("");
+    const std::string note =
+        runtime::ReadFile(own_folder_ + "/" + kCleanChannelsNote, "the note of an erasure").value_or("");
     const std::string openings = Openings();
     std::istringstream names(note.starts_with(openings) ? note.substr(openings.size()) : "");
     for (std::string name; names >> name;) clean_.insert(name);
   }
-  GRAPEVINE_ASSIGN(auto&& sets, runtime::LevelDbIndex::Open(folder_ + kFabricSetsPath, runtime::LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(auto&& sets,
+                   runtime::LevelDbIndex::Open(folder_ + kFabricSetsPath, runtime::LevelDbIndex::Damage::kAsFabric));
   if (MayHaveFabricDatabase(folder_ + kFabricStatePath)) {
-    GRAPEVINE_ASSIGN(state_, runtime::LevelDbIndex::Open(folder_ + kFabricStatePath, runtime::LevelDbIndex::Damage::kAsFabric));
+    GRAPEVINE_ASSIGN(state_,
+                     runtime::LevelDbIndex::Open(folder_ + kFabricStatePath, runtime::LevelDbIndex::Damage::kAsFabric));
   }
   sets_ = std::move(sets);
   return {};

@@ -21,7 +21,6 @@ class LevelDbIndex;
 
 namespace grapevine::datafolder {
 
-
 // What the node knows of a channel at one moment. It is made on the executor, for one worker job.
 struct ErasureSource {
   std::string channel;

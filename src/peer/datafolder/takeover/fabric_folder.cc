@@ -13,6 +13,8 @@
 #include <utility>
 
 #include "database/leveldb_index.h"
+#include "datafolder/takeover/fabric_missing_data.h"
+#include "datafolder/takeover/mirror_batch.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "ledger/chain_start.h"
@@ -22,8 +24,6 @@
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
 #include "privatestore/store/index_walk.h"
-#include "datafolder/takeover/fabric_missing_data.h"
-#include "datafolder/takeover/mirror_batch.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -377,7 +377,8 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
 Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!fs::exists(folder + kLedgersPath, error) && !error) return false;
-  GRAPEVINE_ASSIGN(const auto& ledgers, runtime::LevelDbIndex::Open(folder + kLedgersPath, runtime::LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(const auto& ledgers,
+                   runtime::LevelDbIndex::Open(folder + kLedgersPath, runtime::LevelDbIndex::Damage::kAsFabric));
   GRAPEVINE_ASSIGN(const auto& metadata, ledgers->Get(kLedgerKind + channel));
   if (!metadata || FirstNumberIn(*metadata) == kLedgerLeaving) return false;
   base::IndexBatch batch;

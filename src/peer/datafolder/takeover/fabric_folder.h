@@ -13,10 +13,10 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
-#include "ledger/block.h"
-#include "privatestore/sets/missing_set.h"
 #include "datafolder/takeover/fabric_private_format.h"
 #include "datafolder/takeover/fabric_transient_store.h"
+#include "ledger/block.h"
+#include "privatestore/sets/missing_set.h"
 
 namespace grapevine::datafolder {
 

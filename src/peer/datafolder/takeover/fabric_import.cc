@@ -5,11 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "ledger/chain_start.h"
-#include "os/folder_draft.h"
-#include "os/read_file.h"
-#include "privatestore/store/imported_sets.h"
-#include "privatestore/store/revisit.h"
 #include "datafolder/block_numbers_file.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/left_out_channels.h"
@@ -19,6 +14,11 @@
 #include "datafolder/takeover/ledger_continuation.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
+#include "ledger/chain_start.h"
+#include "os/folder_draft.h"
+#include "os/read_file.h"
+#include "privatestore/store/imported_sets.h"
+#include "privatestore/store/revisit.h"
 
 namespace grapevine::datafolder {
 
@@ -154,7 +154,8 @@ Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::stri
                                         const std::string& organization, const ImportControl& control) {
   if (organization.empty()) return Fail(ErrorCode::kInvalid, "peer.localMspId is not set: it says whose data this is");
   GRAPEVINE_ASSIGN(auto&& data, DataFolder::Open(files, to));
-  GRAPEVINE_ASSIGN(const auto& scratch, runtime::FolderDraft::Make(files, to + "/grapevine/import" + runtime::kDraftEnd));
+  GRAPEVINE_ASSIGN(const auto& scratch,
+                   runtime::FolderDraft::Make(files, to + "/grapevine/import" + runtime::kDraftEnd));
   GRAPEVINE_ASSIGN(const auto& folder, FabricFolder::Open(files, from, scratch->path()));
   GRAPEVINE_ASSIGN(const auto& ledgers, folder->Ledgers());
   FabricImport done;

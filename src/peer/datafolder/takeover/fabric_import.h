@@ -26,7 +26,7 @@ struct ImportedLedger {
   bool is_leaving = false;  // the Fabric peer deletes it when it starts
   // The Fabric peer's private store has committed the blocks below this height, which may exceed `height`.
   std::uint64_t private_height = 0;
-  bool is_paused = false;                             // the Fabric peer has paused it
+  bool is_paused = false;                              // the Fabric peer has paused it
   std::vector<privatestore::SetPlace> missing_sets{};  // The Fabric peer has a right to these sets, and lacks them.
 };
 

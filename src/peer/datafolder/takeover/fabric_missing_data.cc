@@ -58,7 +58,7 @@ void AddMissingTransactions(ByteView bitmap, privatestore::SetPlace place, std::
 }  // namespace
 
 base::Result<std::vector<privatestore::SetPlace>> ReadMissingSets(const base::KeyValueIndex& private_store,
-                                                                 const std::string& channel) {
+                                                                  const std::string& channel) {
   std::vector<privatestore::SetPlace> sets;
   for (const char kind : kFabricMissingKinds) {
     const std::string prefix = channel + '\0' + kind;

@@ -17,7 +17,7 @@ inline constexpr std::size_t kMaxFabricMissingSets = 100'000;
 
 // Returns the sets that the peer's reconciler asks for. `private_store` is its ledgersData/pvtdataStore.
 base::Result<std::vector<privatestore::SetPlace>> ReadMissingSets(const base::KeyValueIndex& private_store,
-                                                                 const std::string& channel);
+                                                                  const std::string& channel);
 
 // Returns the key of the record that lists the missing sets of this block and collection.
 std::string FabricMissingKey(const std::string& channel, const privatestore::SetPlace& place);

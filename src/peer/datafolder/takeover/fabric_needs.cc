@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "committer/snapshot_reader.h"
-#include "ledger/block_files.h"
-#include "ledger/transaction_codes.h"
-#include "state/memory_state.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_snapshots.h"
+#include "ledger/block_files.h"
+#include "ledger/transaction_codes.h"
+#include "state/memory_state.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/transaction.h"
 

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "crypto/hash.h"
+#include "datafolder/takeover/fabric_missing_data.h"
 #include "privatestore/reading/value_finder.h"
 #include "privatestore/sets/set_proof.h"
 #include "privatestore/store/value_entries.h"
-#include "datafolder/takeover/fabric_missing_data.h"
 
 namespace grapevine::datafolder {
 
@@ -26,7 +26,7 @@ Result<bool> FabricRemoval::IsPurged(const SetPlace& place, ByteView key_hash) c
 
 // Returns the key if it has this value now.
 Result<std::optional<committer::HashedKey>> FabricRemoval::FindLive(const CollectionName& collection, ByteView key_hash,
-                                                                   ByteView value) const {
+                                                                    ByteView value) const {
   auto key = state_.KeyOf(collection.first, collection.second, key_hash);
   if (key && *key && (*key)->value_hash != crypto::Sha256(value).view()) key->reset();
   return key;

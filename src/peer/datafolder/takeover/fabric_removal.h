@@ -14,9 +14,9 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "committer/state_view.h"
+#include "datafolder/takeover/fabric_private_format.h"
 #include "privatestore/sets/collection_rights.h"
 #include "privatestore/store/committed_store.h"
-#include "datafolder/takeover/fabric_private_format.h"
 
 namespace grapevine::datafolder {
 
@@ -78,7 +78,7 @@ class FabricRemoval {
 
   base::Result<bool> IsPurged(const privatestore::SetPlace& place, base::ByteView key_hash) const;
   base::Result<std::optional<committer::HashedKey>> FindLive(const privatestore::CollectionName& collection,
-                                                            base::ByteView key_hash, base::ByteView value) const;
+                                                             base::ByteView key_hash, base::ByteView value) const;
   base::Result<std::uint64_t> FindEnd(const privatestore::CollectionName& collection, std::uint64_t block);
   bool HasPassed(std::uint64_t end) const { return end != 0 && end < height_; }
   void NoteExpiry(const privatestore::CollectionName& collection, std::uint64_t first_block, std::uint64_t end);

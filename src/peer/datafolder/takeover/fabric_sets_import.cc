@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "datafolder/takeover/fabric_values_import.h"
+#include "datafolder/takeover/import_step.h"
 #include "privatestore/store/committed_store.h"
 #include "privatestore/store/imported_sets.h"
 #include "privatestore/store/transient_store.h"
-#include "datafolder/takeover/fabric_values_import.h"
-#include "datafolder/takeover/import_step.h"
 
 namespace grapevine::datafolder {
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "committer/snapshot_reader.h"
+#include "datafolder/data_folder.h"
 #include "ledger/block_files.h"
 #include "ledger/chain_start.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::datafolder {
 

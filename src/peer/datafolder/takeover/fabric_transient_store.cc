@@ -60,8 +60,8 @@ Result<std::vector<TransientEntry>> ListTransientEntries(const base::KeyValueInd
 }
 
 Result<std::vector<privatestore::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
-                                                               const std::string& channel,
-                                                               const TransientEntry& entry) {
+                                                                const std::string& channel,
+                                                                const TransientEntry& entry) {
   GRAPEVINE_ASSIGN(const auto& value, store.Get(TransientPrefix(channel, kTransientContent) + entry.Encode()));
   std::vector<privatestore::PushedSet> sets;
   // Early releases of Fabric wrote no zero byte. A transaction of that time will never be committed.

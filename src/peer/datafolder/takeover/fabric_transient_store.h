@@ -38,8 +38,8 @@ base::Result<std::vector<TransientEntry>> ListTransientEntries(const base::KeyVa
                                                                const std::string& channel, base::ByteView except);
 // Returns the sets of an entry, or none if the entry is missing or does not decode.
 base::Result<std::vector<privatestore::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
-                                                                     const std::string& channel,
-                                                                     const TransientEntry& entry);
+                                                                      const std::string& channel,
+                                                                      const TransientEntry& entry);
 // Visits a channel's sets that the Fabric peer has put there itself. An error of `visit` ends it.
 base::Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const std::string& channel,
                                        const VisitPushedSet& visit);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "crypto/hash.h"
+#include "datafolder/takeover/import_step.h"
 #include "ledger/block_files.h"
 #include "ledger/transaction_codes.h"
 #include "privatestore/reading/value_finder.h"
@@ -13,7 +14,6 @@
 #include "privatestore/sets/set_proof.h"
 #include "privatestore/store/imported_sets.h"
 #include "privatestore/store/value_entries.h"
-#include "datafolder/takeover/import_step.h"
 #include "validation/validation_code.h"
 #include "wire/field_writer.h"
 
@@ -82,7 +82,8 @@ class RenewedValueImporter {
     if (is_settled && !*is_settled) is_settled = committed_.WasPurged(place, key.key_hash);
     if (!is_settled) return std::unexpected(is_settled.error());
     if (*is_settled) return {};
-    GRAPEVINE_ASSIGN(const auto& held, privatestore::ValueFinder(committed_, value.collection).Find(key, value.version));
+    GRAPEVINE_ASSIGN(const auto& held,
+                     privatestore::ValueFinder(committed_, value.collection).Find(key, value.version));
     if (held) return {};
     GRAPEVINE_ASSIGN(const auto& origin, FindInKeyIndex(value, key));
     GRAPEVINE_ASSIGN(const auto& is_imported,
@@ -203,8 +204,8 @@ class RenewedValueImporter {
 // Returns the live keys that lack their values, by their hashes. It leaves out those whose sets are known to be
 // missing, because the import has searched the Fabric peer's store for these.
 Result<std::map<std::string, committer::HashedKey>> FindKeysWithoutSet(const privatestore::CommittedReader& sets,
-                                                                      const committer::StateView& state,
-                                                                      const CollectionName& collection) {
+                                                                       const committer::StateView& state,
+                                                                       const CollectionName& collection) {
   std::map<std::string, committer::HashedKey> lacking;
   privatestore::ValueFinder values(sets, collection);
   for (std::string after;;) {

@@ -12,9 +12,9 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "committer/state_view.h"
-#include "privatestore/store/committed_store.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_import.h"
+#include "privatestore/store/committed_store.h"
 
 namespace grapevine::datafolder {
 

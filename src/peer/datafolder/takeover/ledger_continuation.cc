@@ -8,10 +8,10 @@
 
 #include "committer/shown_limit.h"
 #include "committer/trusted_blocks.h"
-#include "ledger/block_files.h"
-#include "ledger/block_maintenance.h"
 #include "datafolder/block_numbers_file.h"
 #include "datafolder/takeover/import_step.h"
+#include "ledger/block_files.h"
+#include "ledger/block_maintenance.h"
 
 namespace grapevine::datafolder {
 

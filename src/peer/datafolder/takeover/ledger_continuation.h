@@ -5,10 +5,10 @@
 
 #include "base/files.h"
 #include "base/result.h"
-#include "ledger/block_store.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_import.h"
+#include "ledger/block_store.h"
 
 namespace grapevine::datafolder {
 

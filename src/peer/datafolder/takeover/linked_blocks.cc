@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/error_cause.h"
+#include "datafolder/data_folder.h"
+#include "datafolder/takeover/import_step.h"
 #include "ledger/block_files.h"
 #include "ledger/block_store.h"
 #include "ledger/sealed_files.h"
 #include "os/copy_file.h"
-#include "datafolder/data_folder.h"
-#include "datafolder/takeover/import_step.h"
 
 namespace grapevine::datafolder {
 
@@ -46,7 +46,8 @@ class LinkCopier {
       : files_(files), data_(data), channel_(channel), folder_(data.LedgerFolder(channel)), control_(control) {}
 
   Result<void> Copy(const std::vector<std::uint64_t>& linked) {
-    const runtime::CopyMethod method = HasSpaceFor(linked) ? runtime::CopyMethod::kAny : runtime::CopyMethod::kReflinkOnly;
+    const runtime::CopyMethod method =
+        HasSpaceFor(linked) ? runtime::CopyMethod::kAny : runtime::CopyMethod::kReflinkOnly;
     ImportStep step(control_, channel_, "replacing links to a Fabric peer's block files by copies, file");
     for (std::size_t i = 0; i < linked.size(); ++i) {
       GRAPEVINE_TRY(step.Reach(i + 1, linked.size()));

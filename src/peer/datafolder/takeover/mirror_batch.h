@@ -14,10 +14,10 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
+#include "datafolder/takeover/fabric_transient_store.h"
 #include "privatestore/sets/missing_set.h"
 #include "privatestore/sets/set_keys.h"
 #include "privatestore/store/transient_store.h"
-#include "datafolder/takeover/fabric_transient_store.h"
 
 namespace grapevine::datafolder {
 

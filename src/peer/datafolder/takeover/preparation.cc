@@ -11,15 +11,6 @@
 
 #include "committer/state_builder.h"
 #include "committer/trusted_blocks.h"
-#include "os/folder_draft.h"
-#include "privatestore/gathering/store_job.h"
-#include "privatestore/reading/committed_values.h"
-#include "privatestore/reading/completeness.h"
-#include "privatestore/sets/collection_rights.h"
-#include "privatestore/store/compaction.h"
-#include "privatestore/store/imported_sets.h"
-#include "privatestore/store/query_guard.h"
-#include "privatestore/store/transient_store.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/left_out_channels.h"
 #include "datafolder/takeover/channel_copy.h"
@@ -30,6 +21,15 @@
 #include "datafolder/takeover/ledger_continuation.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
+#include "os/folder_draft.h"
+#include "privatestore/gathering/store_job.h"
+#include "privatestore/reading/committed_values.h"
+#include "privatestore/reading/completeness.h"
+#include "privatestore/sets/collection_rights.h"
+#include "privatestore/store/compaction.h"
+#include "privatestore/store/imported_sets.h"
+#include "privatestore/store/query_guard.h"
+#include "privatestore/store/transient_store.h"
 
 namespace grapevine::datafolder {
 
@@ -54,7 +54,8 @@ struct RunningFabricPeer {
 };
 
 Result<RunningFabricPeer> ReadRunningPeer(base::FileSystem& files, const PreparationOptions& options) {
-  GRAPEVINE_ASSIGN(auto&& scratch, runtime::FolderDraft::Make(files, options.to + "/grapevine/import" + runtime::kDraftEnd));
+  GRAPEVINE_ASSIGN(auto&& scratch,
+                   runtime::FolderDraft::Make(files, options.to + "/grapevine/import" + runtime::kDraftEnd));
   GRAPEVINE_ASSIGN(auto&& folder, FabricFolder::OpenRunning(files, options.from, scratch->path()));
   return RunningFabricPeer{std::move(scratch), std::move(folder)};
 }
@@ -167,7 +168,7 @@ class ChannelPreparer {
     if (!needs_) return {};
     const privatestore::HeldState state(PreparedBlocks());
     const privatestore::CommittedReader sets(data_.private_data(), channel_,
-                                            std::make_shared<privatestore::ReaderHeights>());
+                                             std::make_shared<privatestore::ReaderHeights>());
     sets.guard()->organization = options_.organization;
     const auto names = privatestore::ListCollections(state, options_.organization);
     GRAPEVINE_ASSIGN(needs_->incomplete,
@@ -209,7 +210,7 @@ class ChannelPreparer {
     committer::StateFolder& folder = data_.HasLedger(channel_) ? data_.state(channel_) : imported;
     const auto open = [&] {
       return committer::StateBuilder::Open(folder, blocks_->reader(), blocks_->height(), channel_, database,
-                                          control_.stop);
+                                           control_.stop);
     };
     auto builder = open();
     if (!builder && builder.error().code == ErrorCode::kCorrupt) {

@@ -9,8 +9,8 @@
 
 #include "base/files.h"
 #include "base/result.h"
-#include "node/applications/channel_needs.h"
 #include "datafolder/takeover/fabric_import.h"
+#include "node/applications/channel_needs.h"
 
 namespace grapevine::datafolder {
 

@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "os/folder_draft.h"
 #include "datafolder/data_folder.h"
+#include "os/folder_draft.h"
 
 namespace grapevine::datafolder {
 

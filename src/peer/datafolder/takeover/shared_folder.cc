@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "database/leveldb_index.h"
-#include "privatestore/store/index_walk.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_private_format.h"
 #include "datafolder/takeover/ledger_continuation.h"
 #include "datafolder/takeover/take_over_check.h"
 #include "datafolder/takeover/way_back.h"
+#include "privatestore/store/index_walk.h"
 
 namespace grapevine::datafolder {
 

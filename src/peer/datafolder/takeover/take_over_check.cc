@@ -16,14 +16,14 @@
 #include <system_error>
 
 #include "base/error_cause.h"
-#include "ledger/sealed_files.h"
-#include "node/applications/channel_needs.h"
-#include "privatestore/sets/set_keys.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/left_out_channels.h"
 #include "datafolder/takeover/channel_copy.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_snapshots.h"
+#include "ledger/sealed_files.h"
+#include "node/applications/channel_needs.h"
+#include "privatestore/sets/set_keys.h"
 
 namespace grapevine::datafolder {
 

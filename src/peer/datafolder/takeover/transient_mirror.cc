@@ -276,7 +276,8 @@ std::vector<std::string> TransientMirror::Gaps() const {
   return gaps;
 }
 
-Result<std::optional<std::uint64_t>> TransientMirror::FindTrimmed(const privatestore::CollectionName& collection) const {
+Result<std::optional<std::uint64_t>> TransientMirror::FindTrimmed(
+    const privatestore::CollectionName& collection) const {
   const std::string prefix = MirrorKey(channel_, MirrorRecord::kTrimmed, privatestore::CollectionKey(collection));
   std::optional<std::uint64_t> block;
   const auto scanned =
@@ -289,7 +290,8 @@ Result<std::optional<std::uint64_t>> TransientMirror::FindTrimmed(const privates
   return block;
 }
 
-std::string TransientMirror::DescribeTrimmed(const privatestore::CollectionName& collection, std::uint64_t block) const {
+std::string TransientMirror::DescribeTrimmed(const privatestore::CollectionName& collection,
+                                             std::uint64_t block) const {
   const char* const cause =
       block < ledger_start_
           ? "that block precedes this peer's snapshot, no complete copy is left from then, and Fabric takes the values"

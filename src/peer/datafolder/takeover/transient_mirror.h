@@ -20,9 +20,9 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "datafolder/takeover/mirror_batch.h"
 #include "privatestore/sets/missing_set.h"
 #include "privatestore/sets/set_keys.h"
-#include "datafolder/takeover/mirror_batch.h"
 
 namespace grapevine::datafolder {
 
@@ -36,9 +36,9 @@ struct MirrorSource {
 
 // The Fabric peer's side of a mirror, as its last turn has left it.
 struct MirrorTarget {
-  std::uint64_t first_block = 1;                 // The Fabric peer takes private data of this and later blocks.
+  std::uint64_t first_block = 1;                  // The Fabric peer takes private data of this and later blocks.
   std::vector<privatestore::SetPlace> missing{};  // It has committed these sets' blocks without them.
-  bool has_imported_entries = false;             // The node has imported the Fabric peer's own transient entries.
+  bool has_imported_entries = false;              // The node has imported the Fabric peer's own transient entries.
   // These are LastOpeningOf the store before and after this process has opened it.
   std::string previous_opening{};
   std::string opening{};
@@ -110,9 +110,9 @@ class TransientMirror {
   mutable std::mutex mutex_;  // It guards the members below.
   std::uint64_t first_block_ = 1;
   std::uint64_t ledger_start_ = 0;
-  std::string unreadable_;                           // It says why Update could not copy everything, if so.
+  std::string unreadable_;                            // It says why Update could not copy everything, if so.
   std::set<privatestore::SetPlace> missing_in_both_;  // The node may still get these sets from other peers.
-  std::set<std::uint64_t> unvalidated_;              // Imported sets wait for these blocks, and are copied with them.
+  std::set<std::uint64_t> unvalidated_;               // Imported sets wait for these blocks, and are copied with them.
   // These have the first block of each collection in which a held set can have no entry, and in which the Fabric peer
   // has passed a set without it.
   std::map<privatestore::CollectionName, std::uint64_t> trimmed_;

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <limits>
 
+#include "datafolder/takeover/transient_mirror.h"
 #include "privatestore/sets/private_set.h"
 #include "privatestore/store/committed_store.h"
 #include "privatestore/store/imported_sets.h"
 #include "privatestore/store/index_walk.h"
 #include "privatestore/store/pushed_records.h"
 #include "privatestore/store/revisit.h"
-#include "datafolder/takeover/transient_mirror.h"
 
 namespace grapevine::datafolder {
 

@@ -9,11 +9,11 @@
 #include <system_error>
 
 #include "database/log_recovery.h"
-#include "ledger/chain_start.h"
-#include "os/folder_draft.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_sets_import.h"
 #include "datafolder/takeover/shared_folder.h"
+#include "ledger/chain_start.h"
+#include "os/folder_draft.h"
 
 namespace grapevine::datafolder {
 
@@ -41,7 +41,8 @@ std::string RemedyForFabricLedgers(base::FileSystem& files, const std::string& f
          "private data, stop it and remove `ledgersData`, which the next start writes again";
 }
 
-std::unique_ptr<TransientMirror> MakeMirror(runtime::LevelDbIndex& store, const std::string& channel, base::Logger log) {
+std::unique_ptr<TransientMirror> MakeMirror(runtime::LevelDbIndex& store, const std::string& channel,
+                                            base::Logger log) {
   const auto erase = [&store](const privatestore::KeyRange& keys) { return store.Erase(keys.first, keys.second); };
   const auto measure = [&store](const privatestore::KeyRange& keys) { return store.SizeOf(keys.first, keys.second); };
   return std::make_unique<TransientMirror>(store, erase, measure, channel, std::move(log));
@@ -49,7 +50,8 @@ std::unique_ptr<TransientMirror> MakeMirror(runtime::LevelDbIndex& store, const 
 
 }  // namespace
 
-WayBack::WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<runtime::LevelDbIndex> store, base::Logger log)
+WayBack::WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<runtime::LevelDbIndex> store,
+                 base::Logger log)
     : files_(files),
       folder_(std::move(folder)),
       store_(std::move(store)),
@@ -260,7 +262,8 @@ Result<void> WayBack::Report() const {
 Result<void> RemoveWayBack(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!IsChannelName(channel) || (!std::filesystem::exists(TransientStoreOf(folder), error) && !error)) return {};
-  GRAPEVINE_ASSIGN(const auto& store, runtime::LevelDbIndex::Open(TransientStoreOf(folder), runtime::LevelDbIndex::Damage::kAsFabric));
+  GRAPEVINE_ASSIGN(const auto& store,
+                   runtime::LevelDbIndex::Open(TransientStoreOf(folder), runtime::LevelDbIndex::Damage::kAsFabric));
   return MakeMirror(*store, channel, {})->Clear();
 }
 

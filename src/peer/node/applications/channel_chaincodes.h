@@ -11,9 +11,9 @@
 
 #include "base/environment.h"
 #include "chaincode/installed_packages.h"
+#include "committer/committer.h"
 #include "endorsement/invocable.h"
 #include "endorsement/package_indexes.h"
-#include "committer/committer.h"
 #include "privatedata/private_data.h"
 #include "wire/message.h"
 

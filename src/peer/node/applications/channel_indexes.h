@@ -11,8 +11,8 @@
 
 #include "base/environment.h"
 #include "chaincode/installed_packages.h"
-#include "endorsement/package_indexes.h"
 #include "committer/committer.h"
+#include "endorsement/package_indexes.h"
 #include "privatedata/private_data.h"
 
 namespace grapevine::node {

@@ -38,7 +38,7 @@ bool IsStoredConfigShown(const committer::Committer& committer) {
 }  // namespace
 
 committer::ChannelView::Sources SourcesOf(const committer::Committer& committer,
-                                         std::optional<privatestore::CommittedReader> private_data) {
+                                          std::optional<privatestore::CommittedReader> private_data) {
   auto state = [&committer, sets = std::move(private_data)] {
     return std::make_unique<privatestore::HeldState>(
         committer.shown_blocks(), sets ? std::optional(sets->PinnedAt(committer.shown().height)) : std::nullopt);

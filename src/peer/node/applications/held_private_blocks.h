@@ -20,8 +20,9 @@ struct HeldPrivateBlocksConfig {
 // One channel. Borrows everything but the environment. One executor.
 class HeldPrivateBlocks final : public services::PrivateBlocks {
  public:
-  HeldPrivateBlocks(base::Environment environment, privatedata::PrivateData& data, const committer::Committer& committer,
-                    committer::GetStateView chain, const HeldPrivateBlocksConfig& config = {});
+  HeldPrivateBlocks(base::Environment environment, privatedata::PrivateData& data,
+                    const committer::Committer& committer, committer::GetStateView chain,
+                    const HeldPrivateBlocksConfig& config = {});
 
   // What is there in detail. Any thread, as long as the data folder is there.
   privatestore::CommittedReader reader() const { return data_.reader(); }

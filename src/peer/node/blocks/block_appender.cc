@@ -21,7 +21,7 @@ bool IsRefusedUpdate(const base::Error& error) { return error.cause == base::Err
 }  // namespace
 
 BlockAppender::BlockAppender(base::Environment environment, msp::MessageCrypto& crypto, ledger::Ledger& ledger,
-                               BlockAppenderConfig config, Observers observers)
+                             BlockAppenderConfig config, Observers observers)
     : environment_(std::move(environment)),
       crypto_(crypto),
       ledger_(ledger),

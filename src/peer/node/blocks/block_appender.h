@@ -61,7 +61,7 @@ class BlockAppender final : public ledger::BlockSink {
   };
 
   BlockAppender(base::Environment environment, msp::MessageCrypto& crypto, ledger::Ledger& ledger,
-                 BlockAppenderConfig config, Observers observers);
+                BlockAppenderConfig config, Observers observers);
   ~BlockAppender() override { buffered_.Set(0); }
   BlockAppender(const BlockAppender&) = delete;
   BlockAppender& operator=(const BlockAppender&) = delete;

@@ -10,8 +10,8 @@
 #include <string>
 
 #include "base/environment.h"
-#include "config/configuration.h"
 #include "committer/rebuild_check.h"
+#include "config/configuration.h"
 #include "ledger/block_maintenance.h"
 #include "ledger/ledger.h"
 #include "node/channel.h"

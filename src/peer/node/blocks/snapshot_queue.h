@@ -20,8 +20,8 @@ namespace grapevine::node {
 // interrupted stays pending until it is cancelled, so that nobody takes it for fulfilled. One executor.
 class SnapshotQueue final : public services::SnapshotRequests {
  public:
-  // Construct it before the committer has validated anything. `folder` and `committer` are borrowed and must outlive it,
-  // and the folder also its jobs.
+  // Construct it before the committer has validated anything. `folder` and `committer` are borrowed and must outlive
+  // it, and the folder also its jobs.
   SnapshotQueue(const base::Environment& environment, SnapshotFolder& folder, std::string channel,
                 committer::Committer& committer);
   // A snapshot that is being written is finished, and the requests stay.

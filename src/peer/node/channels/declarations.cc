@@ -7,8 +7,8 @@
 
 #include "base/backoff.h"
 #include "base/inspection.h"
-#include "config/declared.h"
 #include "committer/snapshot_reader.h"
+#include "config/declared.h"
 #include "msp/block.h"
 #include "node/channels/channel_table.h"
 
@@ -166,7 +166,8 @@ void Declarations::ReadOrigin(Entry& entry) {
       entry,
       [declared = *entry.channel, files = &host_.files, read_file = host_.read_file]() -> Result<Origin> {
         if (declared.block.empty()) {
-          GRAPEVINE_ASSIGN(const auto& info, committer::ReadSnapshotInfo({.files = files, .folder = declared.snapshot}));
+          GRAPEVINE_ASSIGN(const auto& info,
+                           committer::ReadSnapshotInfo({.files = files, .folder = declared.snapshot}));
           return Origin{.channel = info.channel, .number = info.last_block, .hash = info.last_block_hash};
         }
         GRAPEVINE_ASSIGN(auto&& block, read_file(declared.block, "the block"));

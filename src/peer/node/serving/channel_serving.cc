@@ -9,8 +9,8 @@
 
 #include "channel/marks.h"
 #include "channel/withdrawal.h"
-#include "delivery/height_query.h"
 #include "committer/new_ledger_note.h"
+#include "delivery/height_query.h"
 #include "node/serving/unseen_organizations.h"
 
 namespace grapevine::node {
@@ -92,7 +92,8 @@ ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const Peer
   if (facts.awaits_private_data && !rule_.has_served()) {
     // After a restart, data that no sibling has either must not keep the organisation's peers unready.
     const std::uint64_t shown = committer_->shown().height;
-    if (facts.is_new_ledger || shown < std::min(peers.serving_sibling, heights_.end())) facts.progress.validated = shown;
+    if (facts.is_new_ledger || shown < std::min(peers.serving_sibling, heights_.end()))
+      facts.progress.validated = shown;
   }
   // A peer without an external endpoint never meets other organisations.
   if (!rule_.has_served() && !context_.config.listing.endpoint.empty()) {
@@ -157,7 +158,8 @@ void ChannelServing::AdvertiseHeight() {
   const std::uint64_t stored = context_.setup.ledger.height();
   const bool validates = committer_ && committer_->work_state() != committer::CommitterState::kStopped &&
                          committer_->work_state() != committer::CommitterState::kNotValidated;
-  context_.parts.gossip.UpdateLedgerHeight(context_.setup.name, stored, validates ? committer_->shown_height() : stored);
+  context_.parts.gossip.UpdateLedgerHeight(context_.setup.name, stored,
+                                           validates ? committer_->shown_height() : stored);
 }
 
 ChannelProgress ChannelServing::FindProgress(const PeerHeights& peers) const {

@@ -27,8 +27,8 @@ struct ListingConfig {
 // The progress of validation in one channel.
 struct ChannelProgress {
   std::uint64_t validated = 0;  // the number of validated blocks
-  std::uint64_t known = 0;   // the greatest ledger height of this peer, its siblings and the orderers
-  std::string trouble{};     // why validation has stopped, or empty if nothing is wrong
+  std::uint64_t known = 0;      // the greatest ledger height of this peer, its siblings and the orderers
+  std::string trouble{};        // why validation has stopped, or empty if nothing is wrong
   // This is set if `known` is reliable: it includes the heights of all other peers of the organisation, of which there
   // is at least one, or the ordering service has told its height.
   bool is_compared = false;

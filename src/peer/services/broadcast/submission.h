@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "services/ordered_channel.h"
 #include "services/broadcast/orderer_links.h"
+#include "services/ordered_channel.h"
 
 namespace grapevine::services {
 

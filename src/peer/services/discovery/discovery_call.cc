@@ -208,8 +208,8 @@ void DiscoveryCall::AnswerWhenCurrent(const discovery::Query& query, DiscoveryCh
   std::uint64_t needed = CollectionsHeight(query.peer_query().filter(), view);
   for (const auto& interest : query.cc_query().interests())
     needed = std::max(needed, CollectionsHeight(interest, view));
-  auto waiting = needed > view.height() ? view.RequireHeight(needed, answer)
-                                          : view.AwaitHeight(view.current_height(), answer);
+  auto waiting =
+      needed > view.height() ? view.RequireHeight(needed, answer) : view.AwaitHeight(view.current_height(), answer);
   if (!waiting) return AnswerAboutChannel(query, channel);
   pending_ = std::move(*waiting);
 }

@@ -7,9 +7,9 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
+#include "committer/channel_view.h"
 #include "delivery/deliver_method.h"
 #include "delivery/deliver_streams.h"
-#include "committer/channel_view.h"
 #include "services/events/block_responses.h"
 #include "services/events/private_blocks.h"
 

@@ -21,8 +21,8 @@ class PrivateBlocks {
 
   // Serialised rwset.TxPvtReadWriteSet messages by the index of their transaction.
   using Sets = std::map<std::uint64_t, std::string>;
-  // Reads the private data of a validated block that the signer of `request` may see. Data that is on its way to this peer
-  // is waited for. `done` runs as an event of its own; destroying the handle suppresses it.
+  // Reads the private data of a validated block that the signer of `request` may see. Data that is on its way to this
+  // peer is waited for. `done` runs as an event of its own; destroying the handle suppresses it.
   virtual base::Handle Read(std::uint64_t block, msp::SignedData request,
                             std::move_only_function<void(base::Result<Sets>)> done) = 0;
 

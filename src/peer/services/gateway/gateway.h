@@ -11,12 +11,12 @@
 #include "base/environment.h"
 #include "base/grpc_methods.h"
 #include "base/transport.h"
-#include "delivery/orderer_sources.h"
 #include "committer/channel_view.h"
+#include "delivery/orderer_sources.h"
 #include "services/gateway/local_queries.h"
 #include "services/members.h"
-#include "services/queries/endorser.h"
 #include "services/ordered_channel.h"
+#include "services/queries/endorser.h"
 
 namespace grapevine::services {
 
@@ -57,7 +57,7 @@ struct GatewayConfig {
 // What it is made from; borrowed, and must outlive it.
 struct GatewayParts {
   base::Server& server;
-  base::Transport& transport;        // to other peers
+  base::Transport& transport;         // to other peers
   committer::ChannelViews& channels;  // Calls about a channel that closes end with UNAVAILABLE.
   const Members& members;
   LocalQueries* queries = nullptr;  // null: all are passed on

@@ -11,6 +11,7 @@
 #include "base/environment.h"
 #include "endorsement/known_creators.h"
 #include "msp/proof_turns.h"
+#include "services/broadcast/orderer_links.h"
 #include "services/discovery/member_identities.h"
 #include "services/gateway/channel_members.h"
 #include "services/gateway/commit_watch.h"
@@ -20,7 +21,6 @@
 #include "services/gateway/peer_connections.h"
 #include "services/gateway/peer_progress.h"
 #include "services/gateway/settled_height.h"
-#include "services/broadcast/orderer_links.h"
 #include "services/shared_limit.h"
 #include "services/turns.h"
 

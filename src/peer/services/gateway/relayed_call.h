@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "base/grpc_methods.h"
+#include "services/broadcast/submission.h"
 #include "services/gateway/endorser_question.h"
 #include "services/gateway/error_details.h"
 #include "services/gateway/gateway_call.h"
 #include "services/gateway/gateway_context.h"
 #include "services/gateway/proposal_request.h"
 #include "services/members.h"
-#include "services/broadcast/submission.h"
 
 namespace grapevine::services {
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "endorsement/access.h"
-#include "services/nested_fields.h"
 #include "services/broadcast/repeated_id.h"
+#include "services/nested_fields.h"
 #include "wire/in_place.h"
 
 namespace grapevine::services {

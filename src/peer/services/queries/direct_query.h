@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "endorsement/package_indexes.h"
 #include "committer/state_view.h"
+#include "endorsement/package_indexes.h"
 
 namespace grapevine::services {
 

@@ -10,9 +10,9 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
+#include "committer/channel_view.h"
 #include "endorsement/endorser.h"
 #include "endorsement/endorser_metrics.h"
-#include "committer/channel_view.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"

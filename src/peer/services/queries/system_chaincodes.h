@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/environment.h"
-#include "endorsement/endorser.h"
 #include "committer/channel_view.h"
+#include "endorsement/endorser.h"
 #include "services/queries/channel_control.h"
 
 namespace grapevine::services {

@@ -13,9 +13,9 @@
 #include "ledger/ledger.h"
 #include "msp/consenters.h"
 #include "orderer/ab.pb.h"
-#include "services/nested_fields.h"
 #include "services/broadcast/repeated_id.h"
 #include "services/broadcast/submission.h"
+#include "services/nested_fields.h"
 #include "wire/field_reader.h"
 #include "wire/in_place.h"
 

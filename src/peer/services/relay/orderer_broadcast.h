@@ -10,8 +10,8 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "msp/proof_turns.h"
-#include "services/ordered_channel.h"
 #include "services/broadcast/orderer_links.h"
+#include "services/ordered_channel.h"
 #include "services/shared_limit.h"
 
 namespace grapevine::services {

@@ -12,14 +12,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
+#include "base/metrics.h"
+#include "base/random.h"
 #include "cli/demo/demo_peer.h"
 #include "cli/demo/replay_orderer.h"
 #include "cli/network_folder.h"
 #include "cli/temporary_folder.h"
 #include "cli/testnet_command.h"
-#include "base/bytes.h"
-#include "base/metrics.h"
-#include "base/random.h"
 #include "msp/pem.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"

@@ -1,8 +1,8 @@
 #include <optional>
 #include <string_view>
 
-#include "cli/demo/demo.h"
 #include "base/ascii.h"
+#include "cli/demo/demo.h"
 
 namespace grapevine::tools {
 

@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "admin/hosted_peer.h"
+#include "base/metrics.h"
 #include "cli/demo/cable.h"
 #include "cli/network_folder.h"
-#include "base/metrics.h"
-#include "dev/dev_ports.h"
 #include "committer/committer.h"
-#include "admin/hosted_peer.h"
+#include "dev/dev_ports.h"
 #include "ledger/ledger.h"
 #include "membership/discovery.h"
 #include "msp/channel_config.h"

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/demo/recorded_chain.h"
-#include "cli/demo/replay_orderer_chain.h"
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/io_loop.h"
+#include "cli/demo/recorded_chain.h"
+#include "cli/demo/replay_orderer_chain.h"
 #include "delivery/deliver_service.h"
 #include "rpc/server.h"
 

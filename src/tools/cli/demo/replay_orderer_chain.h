@@ -7,9 +7,9 @@
 #include <optional>
 #include <utility>
 
-#include "cli/demo/recorded_chain.h"
 #include "base/environment.h"
 #include "base/observers.h"
+#include "cli/demo/recorded_chain.h"
 #include "delivery/deliver_service.h"
 #include "msp/channel_config.h"
 

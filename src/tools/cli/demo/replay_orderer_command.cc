@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "cli/demo/replay_orderer.h"
-#include "cli/subcommands.h"
 #include "base/metrics.h"
 #include "base/random.h"
+#include "cli/demo/replay_orderer.h"
+#include "cli/subcommands.h"
 #include "encoding/decode.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"

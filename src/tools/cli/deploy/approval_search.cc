@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "client/decoding/transaction_report.h"
 #include "client/remote_blocks.h"
 #include "crypto/hash.h"
-#include "client/decoding/transaction_report.h"
 #include "msp/serialized_identity.h"
 #include "peer/collection.pb.h"
 #include "validation/chaincode_definitions.h"

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "cli/deploy/git_listing.h"
 #include "base/result.h"
+#include "cli/deploy/git_listing.h"
 #include "dev/sources/ignore_rules.h"
 
 namespace grapevine::tools {

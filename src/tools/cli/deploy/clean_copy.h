@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <string>
 
-#include "cli/deploy/chaincode_files.h"
 #include "base/result.h"
+#include "cli/deploy/chaincode_files.h"
 
 namespace grapevine::tools {
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 
+#include "chaincode/package.h"
 #include "cli/client_choice.h"
 #include "cli/confirmation.h"
 #include "cli/deploy/deploy_request.h"
@@ -16,7 +17,6 @@
 #include "cli/deploy/trial_start.h"
 #include "cli/subcommands.h"
 #include "cli/temporary_folder.h"
-#include "chaincode/package.h"
 #include "client/chaincode_status.h"
 #include "dev/dev_files.h"
 #include "dev/running_networks.h"

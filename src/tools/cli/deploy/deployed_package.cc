@@ -10,13 +10,13 @@
 #include <utility>
 #include <vector>
 
-#include "cli/deploy/chaincode_files.h"
-#include "cli/deploy/folder_package.h"
-#include "cli/temporary_folder.h"
 #include "base/ascii.h"
 #include "base/result.h"
 #include "chaincode/archive.h"
 #include "chaincode/package.h"
+#include "cli/deploy/chaincode_files.h"
+#include "cli/deploy/folder_package.h"
+#include "cli/temporary_folder.h"
 #include "client/printable.h"
 #include "client/source_files.h"
 #include "dev/check/package_check.h"

@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "cli/client_choice.h"
 #include "base/error_texts.h"
 #include "chaincode/package.h"
+#include "cli/client_choice.h"
 #include "client/unknown_outcome.h"
 #include "dev/dev_world.h"
 #include "endorsement/definition_check.h"

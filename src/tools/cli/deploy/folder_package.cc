@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_cause.h"
 #include "cli/deploy/chaincode_files.h"
 #include "cli/deploy/clean_copy.h"
 #include "cli/peer/run_tool.h"
-#include "base/error_cause.h"
 #include "client/source_files.h"
 #include "dev/dev_files.h"
 #include "encoding/decode.h"

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ascii.h"
+#include "base/grpc_methods.h"
 #include "cli/peer/client_stream.h"
 #include "cli/peer/commands.h"
 #include "cli/peer/orderers.h"
-#include "base/ascii.h"
-#include "base/grpc_methods.h"
 #include "client/unknown_outcome.h"
 #include "client/user_files.h"
 #include "common/configtx.pb.h"

@@ -4,9 +4,9 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "cli/peer/connection_profile.h"
 #include "cli/peer/go_format.h"
-#include "base/grpc_methods.h"
 #include "client/user_files.h"
 
 namespace grapevine::tools {

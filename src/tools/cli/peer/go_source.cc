@@ -4,8 +4,8 @@
 #include <sstream>
 #include <utility>
 
-#include "cli/peer/run_tool.h"
 #include "base/ascii.h"
+#include "cli/peer/run_tool.h"
 #include "client/user_files.h"
 
 namespace grapevine::tools {

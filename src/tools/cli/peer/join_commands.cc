@@ -4,10 +4,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/base64.h"
 #include "cli/peer/commands.h"
 #include "cli/peer/endorsers.h"
 #include "cli/peer/go_format.h"
-#include "base/base64.h"
 #include "client/user_files.h"
 #include "wire/field_reader.h"
 

@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
-#include "cli/peer/client_stream.h"
 #include "base/grpc_methods.h"
+#include "cli/peer/client_stream.h"
 #include "client/unknown_outcome.h"
 #include "common/configtx.pb.h"
 #include "common/configuration.pb.h"

@@ -2,11 +2,11 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/ascii.h"
+#include "chaincode/package.h"
 #include "cli/peer/commands.h"
 #include "cli/peer/go_source.h"
 #include "cli/peer/lifecycle_query.h"
-#include "base/ascii.h"
-#include "chaincode/package.h"
 #include "client/source_files.h"
 #include "client/user_files.h"
 

@@ -3,10 +3,10 @@
 #include <fmt/ranges.h>
 #include <google/protobuf/io/coded_stream.h>
 
+#include "base/grpc_methods.h"
 #include "cli/peer/commands.h"
 #include "cli/peer/go_format.h"
 #include "cli/peer/peer_session.h"
-#include "base/grpc_methods.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 

@@ -8,9 +8,9 @@
 #include <set>
 #include <utility>
 
-#include "cli/peer/client_stream.h"
 #include "base/base64.h"
 #include "base/grpc_methods.h"
+#include "cli/peer/client_stream.h"
 #include "client/unknown_outcome.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"

@@ -7,12 +7,12 @@
 #include <nlohmann/json.hpp>
 #include <tuple>
 
+#include "base/utc_time.h"
 #include "cli/reconfig/channel_access.h"
 #include "cli/reconfig/commands.h"
 #include "cli/text_table.h"
-#include "base/utc_time.h"
-#include "client/reconfig/consensus.h"
 #include "client/decoding/config_changes.h"
+#include "client/reconfig/consensus.h"
 #include "msp/certificate_bundle.h"
 #include "msp/config_values.h"
 #include "msp/revocation_list.h"

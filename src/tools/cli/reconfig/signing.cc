@@ -11,13 +11,13 @@
 #include <utility>
 
 #include "cli/confirmation.h"
+#include "client/decoding/config_changes.h"
 #include "client/reconfig/config_parts.h"
 #include "client/reconfig/harm.h"
 #include "client/reconfig/rehearsal.h"
 #include "client/reconfig/signers.h"
 #include "client/unknown_outcome.h"
 #include "client/user_files.h"
-#include "client/decoding/config_changes.h"
 #include "os/read_file.h"
 
 namespace grapevine::tools::reconfig {

@@ -1,7 +1,7 @@
 #include "client/decoding/block_changes.h"
 
-#include "client/remote_ledger.h"
 #include "client/decoding/transaction_report.h"
+#include "client/remote_ledger.h"
 #include "validation/chaincode_definitions.h"
 
 namespace grapevine::tools {

@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "client/decoding/transaction_decoder.h"
 #include "client/printable.h"
 #include "crypto/hash.h"
-#include "client/decoding/transaction_decoder.h"
 #include "msp/msp_config.pb.h"
 #include "msp/pem.h"
 #include "msp/revocation_list.h"

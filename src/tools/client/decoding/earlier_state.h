@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "committer/validated_blocks.h"
 #include "client/decoding/block_changes.h"
+#include "committer/validated_blocks.h"
 
 namespace grapevine::tools {
 

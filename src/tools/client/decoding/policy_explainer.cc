@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "client/printable.h"
 #include "client/decoding/required_signers.h"
 #include "client/decoding/transaction_report.h"
+#include "client/printable.h"
 #include "ledger/transaction_codes.h"
 #include "validation/chain_validator.h"
 

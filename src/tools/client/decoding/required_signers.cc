@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "client/decoding/transaction_decoder.h"
 #include "client/policy_text.h"
 #include "client/printable.h"
-#include "client/decoding/transaction_decoder.h"
 #include "validation/policy_resolver.h"
 
 namespace grapevine::tools {

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "base/utc_time.h"
-#include "client/printable.h"
 #include "client/decoding/transaction_decoder.h"
 #include "client/decoding/transaction_report.h"
+#include "client/printable.h"
 
 namespace grapevine::tools {
 

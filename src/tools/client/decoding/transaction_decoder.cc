@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "client/decoding/config_changes.h"
+#include "client/decoding/transaction_report.h"
 #include "client/policy_text.h"
 #include "client/printable.h"
 #include "common/configtx.pb.h"
-#include "client/decoding/config_changes.h"
-#include "client/decoding/transaction_report.h"
 #include "ledger/block.h"
 #include "peer/collection.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"

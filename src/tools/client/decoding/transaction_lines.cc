@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "client/decoding/transaction_report.h"
 #include "client/printable.h"
 #include "common/common.pb.h"
-#include "client/decoding/transaction_report.h"
 #include "ledger/block_run.h"
 #include "ledger/transaction_codes.h"
 #include "state/transaction_writes.h"

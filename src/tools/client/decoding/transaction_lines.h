@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "committer/validated_blocks.h"
 #include "client/decoding/feed_position.h"
+#include "committer/validated_blocks.h"
 #include "ledger/block.h"
 
 namespace grapevine::tools {
@@ -28,8 +28,8 @@ struct FeedLines {
   FeedPosition next;  // behind them
 };
 
-// What is validated, as far as the bounds allow. Nothing that others wrote can break a line, nor has it zero characters,
-// which databases refuse. Blocks on the disk.
+// What is validated, as far as the bounds allow. Nothing that others wrote can break a line, nor has it zero
+// characters, which databases refuse. Blocks on the disk.
 base::Result<FeedLines> ReadTransactionLines(const committer::ValidatedBlocks& blocks, const FeedQuestion& question,
                                              const FeedBounds& bounds = {});
 // Returns the lines of a block with validation codes, which is that of `question.from`. It does not block.

@@ -6,12 +6,12 @@
 
 #include "base/base64.h"
 #include "base/utc_time.h"
-#include "client/printable.h"
-#include "common/common.pb.h"
 #include "client/decoding/conflict_explainer.h"
 #include "client/decoding/feed_position.h"
 #include "client/decoding/policy_explainer.h"
 #include "client/decoding/transaction_decoder.h"
+#include "client/printable.h"
+#include "common/common.pb.h"
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 #include "msp/certificate.h"
@@ -183,8 +183,8 @@ Result<json> DescribeTransaction(const committer::StateView& blocks, const std::
   return DescribeTransactionAt(blocks, channel, {location->block, location->index}, is_whole, sources);
 }
 
-Result<json> DescribeTransactionAt(const committer::StateView& blocks, const std::string& channel,
-                                   state::Version place, bool is_whole, const ConflictSources& sources) {
+Result<json> DescribeTransactionAt(const committer::StateView& blocks, const std::string& channel, state::Version place,
+                                   bool is_whole, const ConflictSources& sources) {
   GRAPEVINE_ASSIGN(const auto& block, BrowsedBlock::ReadAt(blocks, place));
   const ByteView envelope = block.view.transactions[place.transaction];
   const validation::Transaction transaction = validation::ParseTransaction(envelope);

@@ -7,12 +7,12 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
+#include "client/decoding/transaction_report.h"
 #include "client/printable.h"
 #include "dev/calls/effects.h"
 #include "dev/calls/remedies.h"
 #include "dev/calls/shown_text.h"
 #include "endorsement/system_chaincode.h"
-#include "client/decoding/transaction_report.h"
 #include "msp/serialized_identity.h"
 #include "validation/validation_code.h"
 

@@ -6,8 +6,8 @@
 #include <map>
 #include <utility>
 
-#include "dev/calls/shown_text.h"
 #include "client/decoding/transaction_decoder.h"
+#include "dev/calls/shown_text.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::tools {

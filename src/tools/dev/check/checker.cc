@@ -42,7 +42,7 @@ bool HasCommittedKey(const committer::Committer* committer, const LedgerAccess& 
   const auto stored = access.collection.empty()
                           ? committer->blocks().Get(access.chaincode, access.key)
                           : committer->blocks().Get(state::HashedNamespace(access.chaincode, access.collection),
-                                                   crypto::Sha256(access.key).view());
+                                                    crypto::Sha256(access.key).view());
   return !stored || stored->has_value();
 }
 

@@ -15,8 +15,8 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
-#include "dev/calls/shown_text.h"
 #include "client/decoding/transaction_report.h"
+#include "dev/calls/shown_text.h"
 #include "project/names.h"
 #include "project/texts.h"
 

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "chaincode/definition.h"
+#include "client/decoding/transaction_decoder.h"
+#include "client/decoding/transaction_report.h"
 #include "client/printable.h"
 #include "crypto/hash.h"
 #include "dev/calls/remedies.h"
@@ -14,8 +16,6 @@
 #include "endorsement/collections.h"
 #include "endorsement/read_write_set_builder.h"
 #include "endorsement/stored_values.h"
-#include "client/decoding/transaction_decoder.h"
-#include "client/decoding/transaction_report.h"
 #include "node/channel.h"
 #include "privatestore/reading/committed_values.h"
 #include "privatestore/sets/collection_policy.h"

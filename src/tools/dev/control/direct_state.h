@@ -5,9 +5,9 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
+#include "client/decoding/state_report.h"
 #include "dev/control/state_file.h"
 #include "dev/dev_nodes.h"
-#include "client/decoding/state_report.h"
 #include "peer/collection.pb.h"
 
 namespace grapevine::tools {

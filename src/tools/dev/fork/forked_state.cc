@@ -3,10 +3,10 @@
 #include <optional>
 #include <utility>
 
-#include "crypto/hash.h"
-#include "database/leveldb_index.h"
 #include "committer/snapshot_reader.h"
 #include "committer/snapshot_writer.h"
+#include "crypto/hash.h"
+#include "database/leveldb_index.h"
 #include "ledger/transaction_id.h"
 #include "ledger/varint.h"
 #include "privatestore/sets/private_set.h"
@@ -165,7 +165,7 @@ Result<ForkedState::PrivateKeysByCollection> ForkedState::ProvePrivateValues(con
     if (stop.stop_requested()) return Fail(ErrorCode::kCancelled, "interrupted");
     const std::size_t end = name_space.find(mark);
     const privatestore::SetPlace place{hashed.version.block, hashed.version.transaction, name_space.substr(0, end),
-                                      name_space.substr(end + mark.size())};
+                                       name_space.substr(end + mark.size())};
     if (place.chaincode == validation::kLifecycleNamespace) return {};
     GRAPEVINE_ASSIGN(const auto& write, values_->Get(DeliveredWriteKey(name_space, key_hash)));
     PrivateKeys& keys = counts[privatestore::CollectionOf(place)];

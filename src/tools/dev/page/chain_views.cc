@@ -4,11 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "client/decoding/transaction_report.h"
 #include "client/printable.h"
 #include "client/remote_ledger.h"
 #include "dev/page/ledger_views.h"
 #include "dev/page/transaction_describer.h"
-#include "client/decoding/transaction_report.h"
 
 namespace grapevine::tools {
 

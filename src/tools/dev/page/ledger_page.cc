@@ -98,10 +98,12 @@ base::Handle AnswerView(const LedgerPageSources& page, const LedgerView& view, c
   if (joined.private_data() != nullptr) private_sets = joined.private_data()->reader();
   std::vector<std::string> organizations;
   if (committer.config() != nullptr) {
-    for (const auto& [msp_id, unused] : committer.config()->application_organizations()) organizations.push_back(msp_id);
+    for (const auto& [msp_id, unused] : committer.config()->application_organizations())
+      organizations.push_back(msp_id);
   }
   return committer.Read(
-      [private_sets, organizations, question = *question, answer = view.answer](const committer::ValidatedBlocks& blocks) {
+      [private_sets, organizations, question = *question,
+       answer = view.answer](const committer::ValidatedBlocks& blocks) {
         return PageAnswer(
             answer({.blocks = blocks, .private_sets = private_sets, .organizations = organizations}, question));
       },

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "base/result.h"
+#include "client/decoding/conflict_explainer.h"
 #include "client/peer_client.h"
 #include "committer/validated_blocks.h"
-#include "client/decoding/conflict_explainer.h"
 #include "privatestore/store/committed_store.h"
 
 namespace grapevine::tools {
@@ -42,7 +42,7 @@ struct LedgerViewBounds {
 struct BrowsedLedger {
   const committer::StateView& blocks;
   std::optional<privatestore::CommittedReader> private_sets{};  // nothing: the peer holds none
-  std::vector<std::string> organizations{};                    // the channel's MSP ids, for implicit collections
+  std::vector<std::string> organizations{};                     // the channel's MSP ids, for implicit collections
   LedgerViewBounds bounds{};
   RemoteLedger* remote = nullptr;   // It is `blocks`, if they are read over the network.
   ReadPrivateSet delivered_sets{};  // A remote peer gives these to the user.

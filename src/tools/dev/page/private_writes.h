@@ -8,8 +8,8 @@
 #include <tuple>
 #include <utility>
 
-#include "dev/page/ledger_views.h"
 #include "client/decoding/private_sets.h"
+#include "dev/page/ledger_views.h"
 
 namespace grapevine::tools {
 

@@ -6,6 +6,7 @@
 
 #include "base/ascii.h"
 #include "base/characters.h"
+#include "client/decoding/transaction_decoder.h"
 #include "client/printable.h"
 #include "client/remote_ledger.h"
 #include "crypto/hash.h"
@@ -13,7 +14,6 @@
 #include "dev/page/ledger_views.h"
 #include "dev/page/private_writes.h"
 #include "dev/page/transaction_describer.h"
-#include "client/decoding/transaction_decoder.h"
 #include "privatestore/reading/committed_values.h"
 #include "privatestore/sets/collection_policy.h"
 #include "privatestore/store/query_guard.h"

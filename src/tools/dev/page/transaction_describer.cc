@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "client/decoding/transaction_decoder.h"
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
-#include "client/decoding/transaction_decoder.h"
 #include "msp/serialized_identity.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/key_change.h"

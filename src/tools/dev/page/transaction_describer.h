@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "dev/page/ledger_views.h"
-#include "dev/page/private_writes.h"
 #include "client/decoding/policy_explainer.h"
 #include "client/decoding/transaction_report.h"
+#include "dev/page/ledger_views.h"
+#include "dev/page/private_writes.h"
 #include "validation/transaction.h"
 
 namespace grapevine::tools {

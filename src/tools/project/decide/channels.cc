@@ -5,16 +5,17 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "datafolder/data_folder.h"
 #include "project/decide/decisions.h"
 #include "project/names.h"
-#include "datafolder/data_folder.h"
 
 namespace grapevine::tools::project {
 namespace {
 
 std::string NameAfterProfile(const std::string& profile) {
   std::string name = base::ToLower(profile);
-  std::erase_if(name, [](char letter) { return letter != '-' && !datafolder::IsChannelName(std::string("a") + letter); });
+  std::erase_if(name,
+                [](char letter) { return letter != '-' && !datafolder::IsChannelName(std::string("a") + letter); });
   return datafolder::IsChannelName(name) ? name : "channel";
 }
 

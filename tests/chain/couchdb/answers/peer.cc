@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "chaincode/archives.h"
+#include "committer/index_cursor.h"
+#include "committer/snapshot_writer.h"
 #include "common/common.pb.h"
 #include "endorsement/recorded_channel.h"
 #include "endorsement/refused_query.h"
-#include "committer/index_cursor.h"
-#include "committer/snapshot_writer.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "ledger/varint.h"
 #include "msp/msp_folder.h"

@@ -1,5 +1,5 @@
-// A node with `stateDatabase: CouchDB` in virtual time: the product's endorser, ledger and committer, with one chaincode
-// on the channel "mychannel" of two organisations.
+// A node with `stateDatabase: CouchDB` in virtual time: the product's endorser, ledger and committer, with one
+// chaincode on the channel "mychannel" of two organisations.
 #pragma once
 
 #include <cstdint>
