@@ -190,4 +190,20 @@ std::string_view LibraryOf(std::string_view path) {
   return slash == std::string_view::npos ? std::string_view() : path.substr(0, slash);
 }
 
+std::string IncludeNameOf(const std::string& path) {
+  if (!path.starts_with("src/") && !path.starts_with("testing/")) return {};
+  return path.substr(path.find('/', path.starts_with("src/") ? path.find('/') + 1 : 0) + 1);
+}
+
+std::vector<std::string> QuotedIncludesOf(const std::string& source) {
+  const std::string directive = "\n#include \"";
+  const std::string text = "\n" + source;
+  std::vector<std::string> names;
+  for (std::size_t at = text.find(directive); at != std::string::npos; at = text.find(directive, at)) {
+    at += directive.size();
+    names.push_back(text.substr(at, text.find('"', at) - at));
+  }
+  return names;
+}
+
 }  // namespace grapevine::style

@@ -32,5 +32,9 @@ Findings CheckComments(std::string_view path, std::string_view source);
 
 // The library of a path ("comm" of src/gossip/comm/handshake.cc), empty outside of src.
 std::string_view LibraryOf(std::string_view path);
+// Returns "comm/comm.h" for src/gossip/comm/comm.h, and an empty name outside of src and testing.
+std::string IncludeNameOf(const std::string& path);
+// Returns the names that a source includes in quotes.
+std::vector<std::string> QuotedIncludesOf(const std::string& source);
 
 }  // namespace grapevine::style

@@ -18,23 +18,6 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// Returns "comm/comm.h" for src/gossip/comm/comm.h, and an empty name outside of src and testing.
-std::string IncludeNameOf(const std::string& path) {
-  if (!path.starts_with("src/") && !path.starts_with("testing/")) return {};
-  return path.substr(path.find('/', path.starts_with("src/") ? path.find('/') + 1 : 0) + 1);
-}
-
-std::vector<std::string> QuotedIncludesOf(const std::string& source) {
-  const std::string directive = "\n#include \"";
-  const std::string text = "\n" + source;
-  std::vector<std::string> names;
-  for (std::size_t at = text.find(directive); at != std::string::npos; at = text.find(directive, at)) {
-    at += directive.size();
-    names.push_back(text.substr(at, text.find('"', at) - at));
-  }
-  return names;
-}
-
 // Returns "a.h" for "a.cc", and any other name as it is.
 std::string HeaderOf(const std::string& name) {
   return name.ends_with(".cc") ? name.substr(0, name.rfind('.')) + ".h" : name;
