@@ -133,7 +133,7 @@ class GrownStoreWorld : public ::testing::Test {
     return lost;
   }
 
-  node::Channel* channel() const { return peer_ && peer_->FindChannel("mychannel"); }
+  node::Channel* channel() const { return peer_ ? peer_->FindChannel("mychannel") : nullptr; }
   std::string Troubles() const {
     std::string text;
     for (const auto& trouble : peer_->StoreTroubles()) text += trouble.reason + "\n";
