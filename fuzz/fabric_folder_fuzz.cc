@@ -32,8 +32,9 @@ bool CheckCommittedSets(const datafolder::FabricFolder& folder, const Records& r
   const auto visited = folder.ForEachPrivateSet("x", [&](const datafolder::FabricPrivateSet& set) {
     Require(next != end && set.rwset == ledger::BytesField(next->second, 2), "sets come unchanged and in order");
     std::string key = "x\0\2"s;
-    for (const std::uint64_t number : {set.block, set.transaction}) ledger::AppendOrderPreserving(key, number);
-    const auto found = folder.FindPrivateSet("x", {set.block, set.transaction, set.chaincode, set.collection});
+    for (const std::uint64_t number : {set.place.block, set.place.transaction})
+      ledger::AppendOrderPreserving(key, number);
+    const auto found = folder.FindPrivateSet("x", set.place);
     // Fabric writes no numbers with leading zeros, so such a key need not be found.
     Require(!next->first.starts_with(key) || found.value() == set.rwset, "a set is found at its place");
     ++next;

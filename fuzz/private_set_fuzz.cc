@@ -19,7 +19,6 @@ std::vector<std::string> Seeds() {
 }
 
 bool Fuzz(std::string_view input) {
-  using namespace privatedata;
   const auto is_purged = [](base::ByteView hash) { return hash[0] % 2 == 0; };
   std::vector<std::string> written = privatestore::WrittenKeyHashes(input);
   std::vector<std::string> metadata = privatestore::KeysWithMetadata(input);
