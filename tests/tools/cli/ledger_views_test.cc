@@ -13,6 +13,10 @@
 #include "cli/validating_peer.h"
 #include "client/decoding/state_report.h"
 #include "client/printable.h"
+#include "dev/page/private_writes.h"
+#include "privatestore/faulty_store.h"
+#include "privatestore/gathering/gatherer.h"
+#include "support/private_sets.h"
 
 namespace grapevine::tools {
 namespace {
@@ -139,6 +143,39 @@ TEST_F(LedgerViewsTest, FindsWhatIsThereAndExplainsWhatIsNot) {
   EXPECT_THAT(Run({"state", "list", "s", "\\0type\\0b"}).out, HasSubstr("\\0type\\0b\\0\t2\n"));
   EXPECT_EQ(Run({"state", "list", "s", "nothing"}).out, "");
   EXPECT_THAT(Run({"state", "list", "other"}).err, HasSubstr("no chaincode 'other' is defined in channel 'mychannel'"));
+}
+
+TEST(BrowsedPrivateWrites, TheValueOfOneKeyIsFoundWithoutItsSet) {
+  using testing::kChaincode;
+  using testing::kCollection;
+  const std::string configs = testing::ConfigsFor({testing::kOrg1}, kCollection);
+  std::vector<testing::PrivateWrite> writes(1000, {"", std::string(100, 'v')});
+  for (std::size_t i = 0; i < writes.size(); ++i) writes[i].key = std::to_string(i);
+  privatestore::FaultyIndex index;
+  privatestore::TransientStore pushed(index, "mychannel", {});
+  const std::vector<privatestore::PushedSet> sets{{.name = {"load", kChaincode, kCollection},
+                                                   .rwset = base::Bytes(testing::WriteSet(writes)),
+                                                   .collection_configs = base::Bytes(configs),
+                                                   .sender = {}}};
+  ASSERT_TRUE(pushed.Add(sets).front());
+  privatestore::PlayedChain chain(::common::Block().SerializeAsString());
+  chain.Define(kChaincode, 0, configs);
+  chain.AddUnsigned({testing::PrivateTransaction("load", {{kCollection, writes}})});
+  const std::string key_hash = crypto::Sha256("7").ToString();
+  const state::StoredValue hashed{
+      .version = {.block = 1}, .value = crypto::Sha256(writes[7].value).ToString(), .metadata = {}};
+  chain.SetKey(kChaincode, kCollection, {key_hash, hashed.value, 1, 0});
+  const auto view = chain.View(chain.height());
+  privatestore::Gatherer gatherer(index, "mychannel", testing::kOrg1, pushed, {});
+  for (bool more = true; more;) {
+    more = gatherer.Gather(*view, {}).value().more ||
+           gatherer.store().UpdateIndexes(*view, nullptr, chain.height()).value().has_more;
+  }
+
+  const BrowsedLedger browsed{.blocks = *view, .private_sets = gatherer.store()};
+  index.bytes_read = 0;
+  EXPECT_EQ(PrivateWrites(browsed, "7").FindCurrent(kChaincode, kCollection, key_hash, hashed), writes[7].value);
+  EXPECT_LT(index.bytes_read, 2000U);
 }
 
 }  // namespace

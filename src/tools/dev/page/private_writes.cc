@@ -35,13 +35,19 @@ const PrivateWrites::Write* PrivateWrites::Find(ByteView chaincode, ByteView col
 
 std::optional<std::string> PrivateWrites::FindCurrent(ByteView chaincode, ByteView collection, ByteView key_hash,
                                                       const state::StoredValue& hashed) {
-  const Write* const write = Find(chaincode, collection, hashed.version, key_hash);
-  if (write == nullptr) return std::nullopt;
-  if (write->value) return write->value;
-  auto earlier =
-      privatestore::CommittedValues(*ledger_.private_sets, ledger_.blocks).Find(chaincode, collection, write->key);
-  if (!earlier || !*earlier || (*earlier)->version != hashed.version) return std::nullopt;
-  return std::move((*earlier)->value);
+  if (!ledger_.private_sets) return std::nullopt;
+  // A known key needs no set, because the store can read one value of a large set.
+  std::optional<std::string> key = only_key_;
+  if (!key) {
+    const Write* const write = Find(chaincode, collection, hashed.version, key_hash);
+    if (write == nullptr) return std::nullopt;
+    if (write->value) return write->value;
+    key = write->key;
+  }
+  auto held = privatestore::CommittedValues(*ledger_.private_sets, ledger_.blocks, ledger_.blocks.height())
+                  .Find(chaincode, collection, *key);
+  if (!held || !*held || (*held)->version != hashed.version) return std::nullopt;
+  return std::move((*held)->value);
 }
 
 }  // namespace grapevine::tools
