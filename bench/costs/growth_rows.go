@@ -44,7 +44,7 @@ var runningProbes = [][]probe{
 		"peer snapshot listpending -c mychannel --tlsRootCertFile $CORE_PEER_TLS_ROOTCERT_FILE",
 		"GET /healthz", "GET /readyz", "GET /version", "GET /logspec", "GET /", "GET /network",
 		"GET /ledger/keys.json?"+inChannel, "GET /ledger/keys.json?collection=c0&"+inChannel,
-		"GET /ledger/key.json?key=$KEY&"+inChannel, "GET /ledger/key.json?collection=c0&key=$KEY&"+inChannel,
+		"GET /ledger/key.json?key=$WRITTEN&"+inChannel,
 		"GET /ledger/blocks.json?channel=mychannel", "GET /ledger/transactions.json?channel=mychannel",
 		"GET /ledger/transaction.json?channel=mychannel&id=$TX", "GET /ledger/members.json?channel=mychannel",
 		"GET /ledger/users.json?channel=mychannel", "GET /ledger/call.json?channel=mychannel&id=$TX"),
@@ -59,6 +59,8 @@ var runningProbes = [][]probe{
 		"GET /ledger/overview.json", "GET /ledger/calls.json?channel=mychannel", "GET /ledger/activity.json?channel=mychannel",
 		"GET /ledger/chaincodes.json?"+inChannel, "GET /ledger/definitions.json?channel=mychannel",
 		"GET /ledger/keys.json?text=absent&"+inChannel, "GET /ledger/keys.json?text=absent&collection=c0&"+inChannel,
+		// The page of a key reads the transactions that wrote it, and that of $KEY has all documents.
+		"GET /ledger/key.json?key=$KEY&"+inChannel, "GET /ledger/key.json?collection=c0&key=$KEY&"+inChannel,
 		"GET /ledger/search.json?channel=mychannel&text=$KEY", "GET /ledger/whole.json?channel=mychannel&id=$LOAD",
 		"GET /ledger/query.json?query=%7B%22selector%22:%7B%7D%7D&"+inChannel,
 		"snapshot --out $WORK/snapshot", "backup $WORK/backup", "backup --verify $WORK/backup", "dev save all", "dev restore all",
