@@ -84,6 +84,19 @@ TEST_F(SilentStreamsTest, APushIsRepeatedOnTheNewStreamOfAPeerThatHasMoved) {
   }
 }
 
+// Other peers can forward a member's alive messages for long, while a proxy has lost the stream to that member.
+TEST_F(SilentStreamsTest, AnOverdueMembersStreamIsCheckedOnlyOnceTcpWouldHaveEndedIt) {
+  PlayedStream& stream = ConnectToPlayed();
+  RunFor(25s);
+  node_.comm->CheckStreams(played_.pki_id());
+  RunFor(11s);
+  EXPECT_EQ(stream.Texts(), (std::vector<std::string>{"hello"}));
+  node_.comm->CheckStreams(played_.pki_id());
+  RunFor(5s);
+  EXPECT_EQ(stream.Texts(), (std::vector<std::string>{"hello", "question"}));
+  EXPECT_EQ(Closed(), 1U);
+}
+
 TEST_F(SilentStreamsTest, AnOldStreamIsAskedAtOnceAndClosedIfItDoesNotAnswer) {
   PlayedStream& old = ConnectToPlayed();
   const auto fresh = played_.Open(node_.host);

@@ -46,23 +46,6 @@ TEST_F(MemberScheduleTest, AnOverdueMemberIsAskedTwiceBeforeItExpires) {
   EXPECT_TRUE(node.IsDead(member.pki_id()));
 }
 
-// Pings would notice the loss only after 80 s, and no third peer passes the heartbeats on.
-TEST_F(MemberScheduleTest, AnOverdueMemberWhoseStreamAProxyHasLostIsDialledBeforeItExpires) {
-  DiscoveryNode& node = AddNode("node", kOrg1, {.external_endpoint = "node:7051"});
-  DiscoveryNode& member = AddNode("member", kOrg2, {.external_endpoint = "member:7051"});
-  node.discovery.SetAnchorPeers("c", {{"member:7051", kOrg2}});
-  for (base::Duration pause = 60s; pause < 65s; pause += 1s) {
-    Run(pause);
-    for (const auto state : {simulation::ProxyState::kSwallows, simulation::ProxyState::kForwards}) {
-      world_.network().SetProxy(node.host, state);
-      world_.network().SetProxy(member.host, state);
-    }
-  }
-  Run(1min);
-  EXPECT_TRUE(node.IsAlive(member.pki_id()));
-  EXPECT_EQ(node.Counter("gossip_membership_deaths") + member.Counter("gossip_membership_deaths"), 0U);
-}
-
 TEST_F(MemberScheduleTest, TheAuthorOfAMessageThatCannotBeVerifiedIsContacted) {
   DiscoveryNode& node = AddNode("node", kOrg1, {.external_endpoint = "node:7051"});
   DiscoveryNode& author = AddNode("author", kOrg2, {.external_endpoint = "author:7051"});
