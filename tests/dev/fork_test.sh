@@ -102,13 +102,13 @@ is_earlier() {
   expect 0 '^price of gone$' chaincode query store getpvt prices gone
   expect 1 'not available' chaincode query store getpvt prices purged
   # The start adds no block, even for a new chaincode and collection, so the value lives as long as in the real channel.
-  expect 0 "\"height\":$((EARLIER + 1))," channel getinfo
+  expect 0 "\"height\":$((FORKED_AT + 1))," channel getinfo
   expect 1 'not available' chaincode query store getpvt brief due # Only its hash is left to copy.
   expect 0 'is valid' chaincode invoke added putpvt brief new --transient value=n --endorser Org1MSP
   expect 0 '^$' chaincode query store getpvt brief due
   expect 0 '^n$' chaincode query added getpvt brief new
 }
-EARLIER=$earlier fork is_earlier --fork --private --at "$earlier" --chaincode "store=$2" --chaincode "added=$2" \
+FORKED_AT=$earlier fork is_earlier --fork --private --at "$earlier" --chaincode "store=$2" --chaincode "added=$2" \
   --collections added=../collections.json
 grep -q 'lacks 1 of 4 values of collection prices' said
 
