@@ -210,8 +210,8 @@ void DeliverStream::HaveRead(base::Result<std::vector<base::Bytes>> responses) {
   if (HasRoom()) SendBlocks(std::move(*responses));
 }
 
-// Whether the budgets have room for the next response. Clients at the head of the chain share one response, and always
-// go on.
+// Whether the budgets have room for the next response. Clients at the head of the chain share equal responses, and
+// always go on.
 bool DeliverStream::HasRoom() {
   if (request_->next + 1 == request_->source.height()) return true;
   // What it has queued itself brings it back when it is sent; others may take long.
@@ -229,7 +229,9 @@ bool DeliverStream::HasRoomForRun() const {
 
 void DeliverStream::SendBlocks(std::vector<base::Bytes> responses) {
   for (base::Bytes& response : responses) {
-    Send(std::move(response));
+    // Responses with private data are made for each client, but are equal for clients with the same rights.
+    const bool is_newest = request_->next + 1 == request_->source.height();
+    Send(is_newest ? context_.budget.Share(std::move(response)) : std::move(response));
     request_->blocks_sent.Add();
     if (request_->next == request_->last) {
       RecordPosition(*stream_, request_->envelope.channel, request_->next);

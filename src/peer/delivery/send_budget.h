@@ -24,20 +24,39 @@ class SendBudget {
   // Returns whether less than so many eighths of it are in use.
   bool IsBelow(std::size_t eighths) const { return bytes_ < max_bytes_ / 8 * eighths; }
   void Add(const base::Bytes& response) {
-    if (++holders_[response.data()] == 1) bytes_ += response.size();
+    Held& held = holders_[response.data()];
+    if (++held.count > 1) return;
+    held.response = response;
+    bytes_ += response.size();
+  }
+  // Returns a counted buffer with the content of a large `response`, or else `response` itself.
+  base::Bytes Share(base::Bytes response) const {
+    if (response.size() < kLeastSharedBytes || holders_.contains(response.data())) return response;
+    for (const auto& [data, held] : holders_) {
+      if (held.response == response) return held.response;
+    }
+    return response;
   }
   // Precondition: it was added, and its buffer lives.
   void Remove(const base::Bytes& response) {
     const auto found = holders_.find(response.data());
-    if (--found->second > 0) return;
+    if (--found->second.count > 0) return;
     holders_.erase(found);
     bytes_ -= response.size();
   }
 
  private:
+  // A smaller response is not worth a search.
+  static constexpr std::size_t kLeastSharedBytes = 16UL << 10;
+
+  struct Held {
+    base::Bytes response;
+    std::size_t count = 0;
+  };
+
   std::size_t max_bytes_;
   std::size_t bytes_ = 0;
-  std::unordered_map<const char*, std::size_t> holders_;  // by buffer
+  std::unordered_map<const char*, Held> holders_;  // by buffer
 };
 
 }  // namespace grapevine::delivery

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <optional>
+#include <vector>
 
 #include "base/damage_mark.h"
 #include "ledger/rwset/rwset.pb.h"
@@ -114,6 +115,17 @@ class HeldPrivateBlocksTest : public ::testing::Test {
   std::optional<base::Result<Sets>> answer_;
   base::Handle reading_;
 };
+
+TEST_F(HeldPrivateBlocksTest, TwoReadsRunAtATimeAndCancelledOnesMakeRoom) {
+  std::size_t answers = 0;
+  const std::uint64_t jobs = node_.host().workers().submitted();
+  std::vector<base::Handle> reads(6);
+  for (base::Handle& read : reads) read = held_->Read(0, {}, [&](const base::Result<Sets>&) { ++answers; });
+  EXPECT_EQ(node_.host().workers().submitted() - jobs, 2U);
+  reads[0].Reset();
+  reads[1].Reset();
+  EXPECT_TRUE(RunUntil([&] { return answers == 4; }));
+}
 
 TEST_F(HeldPrivateBlocksTest, WhatComesLateIsWaitedFor) {
   Add("tx1");

@@ -2,6 +2,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
+#include <string>
+#include <vector>
+
 #include "services/event_world.h"
 #include "services/events/block_events.h"
 
@@ -18,13 +22,14 @@ class GivenPrivateBlocks final : public PrivateBlocks {
   base::Handle Read(std::uint64_t block, msp::SignedData request,
                     std::move_only_function<void(base::Result<Sets>)> done) override {
     base::Result<Sets> sets;
-    if (request.identity == reader_) (*sets)[1] = "set of " + std::to_string(block);
+    if (request.identity == reader_) (*sets)[1] = "set of " + std::to_string(block) + std::string(padding, ' ');
     if (is_unreadable) sets = base::Fail(base::ErrorCode::kIo, "the disk fails");
     return executor_.After(std::chrono::milliseconds(20),
                            [sets, done = std::move(done)]() mutable { done(std::move(sets)); });
   }
 
   bool is_unreadable = false;
+  std::size_t padding = 0;
 
  private:
   base::Executor& executor_;
@@ -69,6 +74,50 @@ TEST(PrivateEvents, EachKindOfEventsChecksItsAclEveryTime) {
       EXPECT_EQ(world.Answer(method, world.Request(ask, world.admin)).back(), "SUCCESS") << method;
     }
   }
+  world.channels.Close("mychannel");
+}
+
+TEST(PrivateEvents, StalledListenersAtTheNewestBlockShareOneResponse) {
+  EventWorld world({.max_client_unsent_bytes = 1'000'000, .max_total_unsent_bytes = 1'000'000});
+  GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
+  data.padding = 300'000;
+  world.channels.Close("mychannel");
+  world.private_blocks = &data;
+  world.channels.Open("mychannel", world.chain);
+  std::vector<std::unique_ptr<Listener>> stalled;
+  for (int i = 0; i < 6; ++i) {
+    stalled.push_back(world.Listen(kPrivateBlocks, world.Request(From(Newest(), Newest())), 0));
+  }
+  world.Settle();
+  // Six copies would fill the budget, and a replay would have to wait.
+  EXPECT_THAT(world.Answer(kBlocks, From(Specified(1), Specified(1))), ElementsAre("block 1", "SUCCESS"));
+  EXPECT_THAT(world.Answer(kPrivateBlocks, world.Request(From(Newest(), Newest()), world.admin)),
+              ElementsAre("private 3", "SUCCESS"));
+  for (const auto& listener : stalled) listener->stream().Read(Listener::kReadAll);
+  world.Settle();
+  for (const auto& listener : stalled) {
+    ASSERT_EQ(listener->heard().size(), 2U);
+    EXPECT_TRUE(listener->heard()[0] == "private 3 1:set of 3" + std::string(data.padding, ' '));
+  }
+  world.channels.Close("mychannel");
+}
+
+TEST(PrivateEvents, TwoResponsesAreMadeAtATime) {
+  EventWorld world;
+  GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
+  world.channels.Close("mychannel");
+  world.private_blocks = &data;
+  world.channels.Open("mychannel", world.chain);
+  world.peer.workers().Stall(base::WorkKind::kQuery, 2s);
+  const std::size_t reads = world.chain.reads();
+  std::vector<std::unique_ptr<Listener>> listeners;
+  for (int i = 0; i < 6; ++i) listeners.push_back(world.Listen(kPrivateBlocks, From(Specified(2), Specified(2))));
+  world.world.scheduler().RunFor(1s);
+  EXPECT_EQ(world.chain.reads() - reads, 2U);
+  // Listeners that leave give their turns back.
+  listeners.erase(listeners.begin(), listeners.begin() + 3);
+  world.Settle();
+  for (const auto& listener : listeners) EXPECT_THAT(listener->heard(), ElementsAre("private 2 1:set of 2", "SUCCESS"));
   world.channels.Close("mychannel");
 }
 

@@ -17,6 +17,8 @@ namespace {
 
 // The event loop checks at most so many blocks of a run for pending data.
 constexpr std::uint64_t kMaxPrivateRunBlocks = 256;
+// All listeners may wait for the same large sets, and each read makes its own copies of them.
+constexpr std::size_t kMaxPrivateReadJobs = 2;
 
 // Reads the sets that the requester may see, until they fill a run. Runs on a worker.
 Result<std::vector<HeldPrivateBlocks::Sets>> ReadSetsOfRun(const msp::SignedData& request,
@@ -60,7 +62,10 @@ base::Handle HeldPrivateBlocks::Read(std::uint64_t block, msp::SignedData reques
     Look(id);
   });
   Look(id);
-  return base::Handle(lifetime_.Guard([this, id] { readings_.erase(id); }));
+  return base::Handle(lifetime_.Guard([this, id] {
+    const auto cancelled = readings_.extract(id);
+    if (cancelled && cancelled.mapped().busy) Changed();
+  }));
 }
 
 HeldPrivateBlocks::ReadRun HeldPrivateBlocks::PrepareRun(std::uint64_t first, const msp::SignedData& request) {
@@ -84,9 +89,11 @@ HeldPrivateBlocks::ReadRun HeldPrivateBlocks::MakeJob(std::uint64_t first, std::
 }
 
 void HeldPrivateBlocks::Changed() {
-  std::vector<std::uint64_t> waiting;
-  for (const auto& [id, reading] : readings_) waiting.push_back(id);
-  for (const std::uint64_t id : waiting) Look(id);
+  std::size_t jobs = 0;
+  for (const auto& [id, reading] : readings_) {
+    Look(id);
+    if (reading.busy && ++jobs == kMaxPrivateReadJobs) return;
+  }
 }
 
 void HeldPrivateBlocks::Look(std::uint64_t id) {
@@ -102,6 +109,10 @@ void HeldPrivateBlocks::Look(std::uint64_t id) {
       return;
     }
   }
+  std::size_t jobs = 0;
+  for (const auto& entry : readings_) {
+    if (entry.second.busy && ++jobs == kMaxPrivateReadJobs) return;  // The end of a job calls Changed.
+  }
   reading.busy = true;
   reading.job = environment_.workers.Run(
       base::WorkKind::kQuery,
@@ -116,6 +127,7 @@ void HeldPrivateBlocks::Look(std::uint64_t id) {
 
 void HeldPrivateBlocks::End(std::uint64_t id, Result<Sets> sets) {
   Reading reading = std::move(readings_.extract(id).mapped());
+  Changed();
   reading.done(std::move(sets));
 }
 

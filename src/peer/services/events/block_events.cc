@@ -88,7 +88,7 @@ class PrivateEventSource final : public EventSource {
   PrivateEventSource(const base::Environment& environment, BlockResponses& responses, const std::string& name,
                      committer::ChannelView& channel, PrivateBlocks& private_blocks)
       : EventSource(environment, responses, name, channel, kPrivateMethod),
-        private_responses_(channel, private_blocks) {}
+        private_responses_(environment.executor, channel, private_blocks) {}
 
   base::Handle ReadResponses(const delivery::DeliverReader& reader, const delivery::WantedRun& wanted,
                              ResponsesDone done) override {

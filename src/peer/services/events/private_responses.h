@@ -2,12 +2,15 @@
 // library.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
+#include "base/executor.h"
 #include "committer/channel_view.h"
 #include "services/done.h"
 #include "services/events/private_blocks.h"
+#include "services/turns.h"
 
 namespace grapevine::services {
 
@@ -15,7 +18,8 @@ namespace grapevine::services {
 class PrivateResponses {
  public:
   // All borrowed.
-  PrivateResponses(committer::ChannelView& channel, PrivateBlocks& blocks) : channel_(channel), blocks_(blocks) {}
+  PrivateResponses(base::Executor& executor, committer::ChannelView& channel, PrivateBlocks& blocks)
+      : channel_(channel), blocks_(blocks), turns_(executor, kMaxEncodings) {}
 
   // Reads the serialised protos.DeliverResponse with block `first`, and those of following blocks up to `last` whose
   // private data needs no wait. `done` runs as an event of its own; destroying the handle suppresses it.
@@ -23,11 +27,17 @@ class PrivateResponses {
                     Done<std::vector<base::Bytes>> done);
 
  private:
-  base::Handle Encode(std::uint64_t first, std::uint64_t last, PrivateBlocks::ReadRun read_sets,
-                      Done<std::vector<base::Bytes>> done);
+  // The size of a response is known only when it is made, so only this many are made at a time.
+  static constexpr std::size_t kMaxEncodings = 2;
+
+  struct Reading;
+
+  void Begin(Reading& reading);
+  void Encode(Reading& reading, PrivateBlocks::ReadRun read_sets);
 
   committer::ChannelView& channel_;
   PrivateBlocks& blocks_;
+  Turns turns_;
 };
 
 }  // namespace grapevine::services
