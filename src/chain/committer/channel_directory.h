@@ -31,7 +31,7 @@ class ChannelDirectory {
   base::Observers<const std::string&, View&> closed;
 };
 
-// Holds the states of all services in one view. Only PerChannel uses it.
+// Holds the states of all services in one view. A service that has calls to end uses it through PerChannel.
 using ServiceStates = std::map<const void*, std::shared_ptr<void>>;
 
 // Gives a service one `State` in each open channel. The state lies in the channel's view, and is destroyed with the

@@ -88,6 +88,43 @@ TEST(StateQueries, TheHistoryOfAKey) {
               "historyComplete": false})"));
 }
 
+TEST(StateQueries, FewAnswersAreBuiltAtATime) {
+  constexpr std::size_t kCalls = 6;
+  StateWorld world;
+  const auto check = [&](const Question& question, std::size_t at_a_time) {
+    SCOPED_TRACE(question.arguments[0]);
+    protos::SignedProposal proposal;
+    proposal.set_proposal_bytes(world.ProposalOf(question, world.user));
+    proposal.set_signature(world.user.key.Sign(proposal.proposal_bytes()));
+    std::size_t answered = 0;
+    const auto count = [&](const base::UnaryResult& result) {
+      protos::ProposalResponse answer;
+      if (answer.ParseFromString(result.response.ToString()) && answer.response().status() == 200) ++answered;
+    };
+    // A call without a channel in its header reads nothing before its query, and the others look their id up.
+    const std::size_t reads = world.chain.reads() + (question.channel.empty() ? 0 : kCalls);
+    std::vector<base::Handle> calls;
+    for (std::size_t i = 0; i < kCalls; ++i) {
+      calls.push_back(world.connection->Unary("/protos.Endorser/ProcessProposal",
+                                              base::Bytes(proposal.SerializeAsString()), {}, count));
+    }
+    if (!question.channel.empty()) {
+      world.peer.workers().Stall(base::WorkKind::kQuery, 1s);
+      world.world.scheduler().RunFor(500ms);
+    }
+    world.peer.workers().Stall(base::WorkKind::kQuery, 2s);
+    world.world.scheduler().RunFor(1s);
+    EXPECT_EQ(world.chain.reads() - reads, at_a_time);
+    world.Settle();
+    EXPECT_EQ(answered, kCalls);
+  };
+  check({.chaincode = "_state", .arguments = {"Get", "basic", "a"}}, 4);
+  check({.chaincode = "_state", .arguments = {"GetRange", "basic", "", ""}}, 1);
+  check({.chaincode = "_state", .arguments = {"GetHistory", "basic", "a"}}, 1);
+  check({.channel = "", .arguments = {"GetBlockByNumber", "mychannel", "1"}}, 4);
+  check({.channel = "", .arguments = {"GetChainInfo", "mychannel"}}, kCalls);
+}
+
 TEST(StateQueries, WhoeverMayReadBlocksMayAsk) {
   StateWorld world;
   EXPECT_THAT(world.Failure("_state", {"Get", "basic"}), HasSubstr("takes 2 arguments, not 1"));

@@ -36,8 +36,8 @@ std::string Serialize(const json& answer) { return answer.dump(-1, ' ', false, j
 
 // The value itself, as the chaincode sees it; empty if there is no such key.
 Result<std::string> GetValue(const StateCall& question) {
-  GRAPEVINE_ASSIGN(const auto& value, question.state.Get(question.arguments[0], question.arguments[1]));
-  return value ? value->value : std::string();
+  GRAPEVINE_ASSIGN(auto&& value, question.state.Get(question.arguments[0], question.arguments[1]));
+  return value ? std::move(value->value) : std::string();
 }
 
 Result<std::size_t> ParseLimit(const std::string& argument) {
@@ -74,18 +74,25 @@ Result<std::string> GetRange(const StateCall& question) {
   return Serialize(answer);
 }
 
+// Each value is freed as soon as it is in the answer, so that a large history is in memory only once.
 Result<std::string> GetHistory(const StateCall& question) {
-  GRAPEVINE_ASSIGN(const auto& history, question.state.ReadHistory(question.arguments[0], question.arguments[1]));
-  json changes = json::array();
-  for (const validation::KeyChange& change : history.changes) {
+  GRAPEVINE_ASSIGN(auto&& history, question.state.ReadHistory(question.arguments[0], question.arguments[1]));
+  std::size_t bytes = 0;
+  for (const validation::KeyChange& change : history.changes) bytes += change.value ? change.value->size() : 0;
+  std::string answer = R"({"history":[)";
+  answer.reserve(bytes + bytes / 2);  // Base64 takes a third more.
+  for (validation::KeyChange& change : history.changes) {
     json described = DescribeVersion(change.version);
     described["id"] = change.transaction_id;
     if (change.seconds) described["seconds"] = *change.seconds;
     described["deleted"] = !change.value;
     if (change.value) AddStateValue(*change.value, described);
-    changes.push_back(std::move(described));
+    change.value.reset();
+    if (&change != &history.changes.front()) answer += ',';
+    answer += Serialize(described);
   }
-  return Serialize({{"history", std::move(changes)}, {"historyComplete", history.is_complete}});
+  answer += history.is_complete ? R"(],"historyComplete":true})" : R"(],"historyComplete":false})";
+  return answer;
 }
 
 Result<std::string> AnswerRichQuery(const StateCall& question) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "services/queries/channel_change.h"
 #include "services/queries/channel_functions.h"
 #include "services/queries/state_functions.h"
+#include "services/turns.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/known_identities.h"
 
@@ -24,6 +26,32 @@ namespace {
 
 // More rich queries of `_state` at a time are refused, so that they leave workers for other proposals.
 constexpr int kMaxRichStateQueries = 2;
+
+// A call is granted memory for its answer only when that is built. So a channel builds only a few answers of each kind
+// at a time, and the other queries wait.
+struct AnswerKind {
+  std::size_t max_builds;
+};
+constexpr AnswerKind kValueOrBlockAnswer{4};
+constexpr AnswerKind kRangeAnswer{1};
+constexpr AnswerKind kHistoryAnswer{1};
+
+// Returns null for a function whose answers are always small, or that has its own limit.
+const AnswerKind* FindAnswerKind(const std::string& function) {
+  if (function == "GetChainInfo" || function == kRichQueryFunction) return nullptr;
+  if (function == "GetRange") return &kRangeAnswer;
+  return function == "GetHistory" ? &kHistoryAnswer : &kValueOrBlockAnswer;
+}
+
+// Returns the channel's turns for the answers of `function`, or null if these need none.
+std::shared_ptr<Turns> FindAnswerTurns(base::Executor& executor, committer::ChannelView& channel,
+                                       const std::string& function) {
+  const AnswerKind* const kind = FindAnswerKind(function);
+  if (kind == nullptr) return nullptr;
+  std::shared_ptr<void>& turns = channel.states()[kind];
+  if (turns == nullptr) turns = std::make_shared<Turns>(executor, kind->max_builds);
+  return std::static_pointer_cast<Turns>(turns);
+}
 
 // The endorser simulates `_lifecycle` itself.
 bool NeedsNoSimulation(base::ByteView name) {
@@ -56,28 +84,47 @@ class SystemChaincodes::Reading {
   using Query = std::function<protos::Response(const committer::StateView& state, const msp::ChannelConfig& config,
                                                std::uint64_t config_number)>;
 
-  // The query waits until the stored blocks are validated if `needs_current` is set.
+  // The query waits until the stored blocks are validated if `needs_current` is set, and then for one of `turns` unless
+  // that is null.
   static base::Handle Start(const committer::ChannelViews& channels, const std::string& name, bool needs_current,
-                            Query query, Respond done) {
-    auto reading = std::make_unique<Reading>(channels, name, std::move(query), std::move(done));
+                            std::shared_ptr<Turns> turns, Query query, Respond done) {
+    auto reading = std::make_unique<Reading>(channels, name, std::move(turns), std::move(query), std::move(done));
     reading->Begin(needs_current);
     return base::Handle([reading = std::move(reading)]() mutable { reading.reset(); });
   }
 
-  Reading(const committer::ChannelViews& channels, std::string name, Query query, Respond done)
-      : channels_(channels), name_(std::move(name)), query_(std::move(query)), done_(std::move(done)) {}
+  Reading(const committer::ChannelViews& channels, std::string name, std::shared_ptr<Turns> turns, Query query,
+          Respond done)
+      : channels_(channels),
+        name_(std::move(name)),
+        turns_(std::move(turns)),
+        query_(std::move(query)),
+        done_(std::move(done)) {}
 
  private:
   void Begin(bool needs_current) {
     committer::ChannelView& channel = *channels_.Find(name_);
-    if (!needs_current && !channel.is_disputed()) return Read(channel);
-    auto waiting = channel.AwaitHeight(channel.current_height(), [this](const Result<void>& reached) {
+    if (!needs_current && !channel.is_disputed()) return AwaitTurn(channel, needs_current);
+    auto waiting = channel.AwaitHeight(channel.current_height(), [this, needs_current](const Result<void>& reached) {
       const committer::ChannelView* const now = channels_.Find(name_);
-      if (reached && now != nullptr) return Read(*now);
+      if (reached && now != nullptr) return AwaitTurn(*now, needs_current);
       End(ErrorResponse(reached ? kLeft : reached.error().message, kUnavailable));
     });
-    if (!waiting) return Read(channel);
+    if (!waiting) return AwaitTurn(channel, needs_current);
     pending_ = std::move(*waiting);
+  }
+
+  void AwaitTurn(const committer::ChannelView& channel, bool needs_current) {
+    if (turns_ == nullptr) return Read(channel);
+    turn_ = turns_->Take([this, needs_current, was_rebuilding = channel.is_rebuilding()] {
+      const committer::ChannelView* const now = channels_.Find(name_);
+      if (now == nullptr) return End(ErrorResponse(kLeft, kUnavailable));
+      if (now->is_disputed()) return End(ErrorResponse(now->NotCurrent().message, kUnavailable));
+      if (was_rebuilding || !now->is_rebuilding()) return Read(*now);
+      // The state may now be older than the one that was awaited.
+      turn_.Reset();
+      Begin(needs_current);
+    });
   }
 
   void Read(const committer::ChannelView& channel) {
@@ -94,15 +141,20 @@ class SystemChaincodes::Reading {
                                  });
   }
 
-  // The callback may destroy this object.
-  void End(protos::Response response) { std::exchange(done_, nullptr)(std::move(response)); }
+  // The callback may destroy this object. The next turn begins in a later event, when the answer has been counted.
+  void End(protos::Response response) {
+    turn_.Reset();
+    std::exchange(done_, nullptr)(std::move(response));
+  }
 
   static constexpr const char* kLeft = "the peer leaves the channel";
 
   const committer::ChannelViews& channels_;
   const std::string name_;
+  const std::shared_ptr<Turns> turns_;
   const Query query_;
   Respond done_;
+  base::Handle turn_;
   base::Handle pending_;
 };
 
@@ -174,6 +226,7 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
   }
   return Reading::Start(
       channels_, proposal.channel, /*needs_current=*/true,
+      FindAnswerTurns(environment_.executor, *channels_.Find(proposal.channel), function),
       [query, indexes, slot, arguments = std::move(arguments), request = proposal.request](
           const committer::StateView& state, const msp::ChannelConfig& config, std::uint64_t) {
         if (const auto allowed = CheckReadAccess(config, query->resource, request); !allowed) {
@@ -199,7 +252,7 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   if (auto why = DescribeUnready(arguments[1])) return Refuse(std::move(done), std::move(*why), kUnavailable);
   const std::string name = Printable(arguments[1]);
   const std::string denied = fmt::format("access denied for [{}][{}]: ", function, name);
-  const committer::ChannelView* const channel = channels_.Find(arguments[1]);
+  committer::ChannelView* const channel = channels_.Find(arguments[1]);
   if (channel == nullptr) {
     return Refuse(std::move(done), is_qscc
                                        ? "Invalid chain ID, " + name
@@ -209,7 +262,7 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   // Validated blocks never change, so qscc answers at any height. cscc waits for a stored configuration block.
   const bool needs_current = !is_qscc && !channel->is_config_validated();
   return Reading::Start(
-      channels_, arguments[1], needs_current,
+      channels_, arguments[1], needs_current, FindAnswerTurns(environment_.executor, *channel, function),
       [query, resource, denied, is_qscc, argument = arguments.size() > 2 ? arguments[2] : "",
        request = proposal.request](const committer::StateView& state, const msp::ChannelConfig& config,
                                    std::uint64_t number) {
