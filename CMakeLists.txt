@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Grapevine VERSION 0.7.0 LANGUAGES CXX
+project(Grapevine VERSION 0.8.0 LANGUAGES CXX
         DESCRIPTION "A Hyperledger Fabric peer in C++")
 
 option(GRAPEVINE_BUILD_TESTS "Build the test suite" ${PROJECT_IS_TOP_LEVEL})
