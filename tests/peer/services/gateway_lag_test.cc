@@ -79,6 +79,26 @@ TEST(GatewayLag, TheOnlyEndorserCatchesUpFirst) {
   EXPECT_EQ(world.question, nullptr) << "it is known to be up to date";
 }
 
+TEST(GatewayLag, ASiblingThatLacksAShownBlockDoesNotStandInForThisPeer) {
+  for (const char* method : {"Evaluate", "Endorse"}) {
+    for (const bool is_grapevine : {true, false}) {
+      SCOPED_TRACE(std::string(method) + (is_grapevine ? " at Grapevine" : " at Fabric"));
+      LaggingEndorserWorld world(/*is_sibling=*/true);
+      DefineChaincode(world.chain, "basic", 2, SignedByMembersOf({"Org1MSP"}));
+      if (is_grapevine) world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+      world.members.members.back().height = world.chain.height();
+      world.AddTransactions({{.id = "seen in an event"}});
+      world.own.answers.failure = {.code = StatusCode::kUnavailable, .message = "its store fails", .details = {}};
+      const auto call = world.CallFor(8s, method, world.EndorseRequest());
+      ASSERT_TRUE(call->end());
+      EXPECT_THAT(call->messages(), IsEmpty());
+      EXPECT_THAT(world.other.answers.asked, IsEmpty());
+      ASSERT_NE(world.question, nullptr);
+      EXPECT_TRUE(world.question->request().ToString().contains("seen in an event"));
+    }
+  }
+}
+
 TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
   LaggingEndorserWorld world(/*is_sibling=*/true);
   world.own.answers.status = 404;
@@ -137,7 +157,7 @@ TEST(GatewayLag, ALaggingPeerCostsOneWaitUntilItHasCaughtUp) {
     const auto waits = [&] {
       const auto call = world.Call("Evaluate", world.EndorseRequest({"Org2MSP"}));
       world.world.scheduler().RunFor(200ms);
-      return call->messages().empty();
+      return !call->end();
     };
     const auto commit = [&](const std::string& id) {
       world.AddTransactions({{.id = id}});
@@ -266,13 +286,13 @@ TEST(GatewayLag, AnEndorserThatIsCurrentOrUnavailableIsNotAskedAgain) {
   EXPECT_THAT(world.other.answers.asked, SizeIs(2));
 }
 
-TEST(GatewayLag, ConcurrentCallsEachWaitForALaggingPeerAndThenAskIt) {
+TEST(GatewayLag, ConcurrentCallsEachWaitForALaggingPeerAndThenFail) {
   LaggingEndorserWorld world;
   const auto first = world.CallFor(100ms, "Endorse", world.EndorseRequest({"Org2MSP"}));
   const auto first_question = std::move(world.question);
   const auto second = world.Ask("Endorse", world.EndorseRequest({"Org2MSP"}));
-  EXPECT_EQ(first->code(), StatusCode::kOk);
-  EXPECT_EQ(second->code(), StatusCode::kOk);
+  EXPECT_EQ(first->code(), StatusCode::kAborted);
+  EXPECT_EQ(second->code(), StatusCode::kAborted);
 }
 
 TEST(GatewayLag, ASiblingThatRefusesStatusQuestionsStillEndorsesAfterARejection) {

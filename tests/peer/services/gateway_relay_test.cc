@@ -37,7 +37,7 @@ TEST(GatewayRelay, TheBestPeerFirst) {
   for (const auto& peer : world.fabric) peer->answer = Failing(kUnreachable);
   EXPECT_EQ(world.Ask("Evaluate", request)->code(), StatusCode::kUnavailable);
   EXPECT_THAT(world.fabric[0]->asked, ElementsAre("Evaluate"));
-  EXPECT_THAT(world.fabric[1]->asked, ElementsAre("Evaluate"));
+  EXPECT_THAT(world.fabric[1]->asked, ElementsAre("CommitStatus", "Evaluate"));
   EXPECT_THAT(world.fabric[2]->asked, IsEmpty());
   EXPECT_THAT(world.fabric[3]->asked, IsEmpty());
   EXPECT_THAT(world.fabric[4]->asked, ElementsAre("Evaluate"));
@@ -115,7 +115,7 @@ TEST(GatewayRelay, WhatAllPeersRefuseComesBackAsTheBestOneSaysIt) {
   world.AddFabricPeer("dead", 2).host.Crash(simulation::CrashKind::kMachine);
   const auto call = world.Ask("Endorse", world.ProposalRequest("basic", "mychannel", {"Org3MSP"}));
   EXPECT_EQ(call->end(), missing);
-  EXPECT_THAT(world.fabric[2]->asked, ElementsAre("Endorse")) << "it could have known better";
+  EXPECT_THAT(world.fabric[2]->asked, ElementsAre("CommitStatus", "Endorse")) << "it could have known better";
 }
 
 TEST(GatewayRelay, AnUnknownChannel) {

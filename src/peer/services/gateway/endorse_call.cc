@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iterator>
 #include <numeric>
+#include <tuple>
 #include <utility>
 
 #include "base/error_texts.h"
@@ -302,12 +303,13 @@ void EndorseCall::Continue() {
     return is_settled ? Finish() : FindOthersWhenCurrent();
   }
   EndorsementPlan::Endorsers next = plan_->Ask();
-  std::ranges::sort(next, {}, [this](std::size_t i) { return std::pair(channel_.IsBehind(*endorsers_[i].member), i); });
+  // The endorser that is most certain to be current comes first, so that the others need not prove that they are.
+  std::ranges::sort(next, {}, [this](std::size_t i) {
+    return std::tuple(channel_.IsBehind(*endorsers_[i].member), !endorsers_[i].member->is_self, i);
+  });
   for (const std::size_t endorser : next) {
-    const Member& peer = *endorsers_[endorser].member;
     // An observer would report a lagging peer's result as a fault of the chaincode.
-    const bool is_compared = context_.config.observer == nullptr && (!first_.payload.empty() || AwaitsCurrentAnswer());
-    Ask(endorser, is_compared && !peer.is_self && channel_.IsBehind(peer));
+    Ask(endorser, context_.config.observer == nullptr && channel_.IsBehind(*endorsers_[endorser].member));
   }
   AskOutdatedEndorsers();
   if (std::ranges::none_of(asked_, [this](const auto& asked) { return endorsers_[asked.first].member->is_self; })) {
@@ -317,24 +319,23 @@ void EndorseCall::Continue() {
 }
 
 void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
-  using Lag = PeerQuestion::Lag;
-  // A peer with an older state must not endorse what the chaincode has rejected in a newer one, or answer a query that
-  // was refused there. The result of a named organisation may be as old, so a match with it proves nothing.
-  const bool follows_refusal =
-      FindRefusedQuery(failures_) != nullptr && (first_.payload.empty() || !request_.organizations.empty());
-  if (follows_refusal) may_lag = false;
-  const bool must_catch_up = follows_refusal || (was_rejected_here_ && first_.payload.empty()) ||
-                             outdated_.contains(AddressOf(*endorsers_[endorser].member));
-  const Lag alone = must_catch_up ? Lag::kRefuse : Lag::kWait;
+  const Member& peer = *endorsers_[endorser].member;
+  const bool is_compared = has_current_result_ || std::ranges::any_of(asked_, [endorser](const auto& asked) {
+                             return asked.first != endorser && asked.second.lag == Lag::kRefuse;
+                           });
+  // After a refused query each named organisation must be current, because a peer that takes no questions for a status
+  // would pass as current.
+  const bool follows_refusal = FindRefusedQuery(failures_) != nullptr && !request_.organizations.empty();
+  Lag lag = may_lag ? Lag::kIgnore : Lag::kWait;
+  if (!is_compared || follows_refusal || peer.is_self || outdated_.contains(AddressOf(peer))) lag = Lag::kRefuse;
   auto pending = std::make_unique<EndorserQuestion>(
-      context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
-      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(),
-      may_lag ? Lag::kIgnore : alone);
-  asked_[endorser] = {.pending = std::move(pending), .may_lag = may_lag};
+      context_, channel_, peer, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
+      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(), lag);
+  asked_[endorser] = {.pending = std::move(pending), .lag = lag};
 }
 
 bool EndorseCall::AwaitsCurrentAnswer() const {
-  return std::ranges::any_of(asked_, [](const auto& asked) { return !asked.second.may_lag; });
+  return std::ranges::any_of(asked_, [](const auto& asked) { return asked.second.lag != Lag::kIgnore; });
 }
 
 void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
@@ -343,7 +344,7 @@ void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
   Question& question = asked_.at(endorser);
   question.pending.reset();
   question.answer = std::move(answer);
-  if (!question.may_lag || code == StatusCode::kUnavailable)
+  if (question.lag != Lag::kIgnore || code == StatusCode::kUnavailable)
     Record(endorser, question.answer->payload == first_.payload);
   CompareLaggingAnswers();
   Continue();
@@ -359,7 +360,8 @@ void EndorseCall::CompareLaggingAnswers() {
 }
 
 void EndorseCall::Record(std::size_t endorser, bool is_same) {
-  EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
+  Question question = std::move(asked_.extract(endorser).mapped());
+  EndorserAnswer& answer = *question.answer;
   const Member& peer = *endorsers_[endorser].member;
   if (outdated_.contains(AddressOf(peer)) && answer.status.code == StatusCode::kUnavailable && !answer.is_rejected) {
     return;  // It has not caught up yet.
@@ -372,6 +374,7 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
   if (base::Status failure = Check(peer, answer, is_same); failure.ok()) {
     endorsements_[AddressOf(peer)] = *answer.endorsement;
     plan_->Endorsed(endorser);
+    has_current_result_ = has_current_result_ || question.lag == Lag::kRefuse;
     is_within_limit_ = is_within_limit_ || IsGrapevine(peer);
   } else {
     // The own endorser has logged its failure, and Check a mismatch.

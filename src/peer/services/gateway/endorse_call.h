@@ -23,7 +23,7 @@ namespace grapevine::services {
 // what the transaction touches. The others are asked in parallel. If the client names organisations, one peer of each
 // endorses instead. Passes the call on if this peer does not run the chaincode and another gateway takes it.
 //
-// All endorsers must have the same result, so a client reads its own writes if one of them is current. The others are
+// All endorsers must have the same result, so one of them must have all that this peer has shown. The others are
 // asked at once. One that may lag and has another result is asked again when it has caught up. After any other
 // mismatch, the call waits for no peer that is known to be silent, unless the result has read an older state. Then it
 // waits for the silent peer and for that endorser to catch up, whichever comes first.
@@ -37,9 +37,10 @@ class EndorseCall final : public GatewayTask {
   bool Concerns(const std::string& channel) const override { return channel == request_.channel; }
 
  private:
+  using Lag = PeerQuestion::Lag;
   struct Question {
     std::unique_ptr<EndorserQuestion> pending;
-    bool may_lag = false;                    // The endorser may lack a commit that a client knows of.
+    Lag lag = Lag::kRefuse;                  // Only kRefuse ensures that the answer is current.
     std::optional<EndorserAnswer> answer{};  // It waits here for a current answer to be compared with.
   };
 
@@ -61,6 +62,7 @@ class EndorseCall final : public GatewayTask {
   void AskOutdatedEndorsers();
   // Asks the endorsers that are still missing, or ends the call.
   void Continue();
+  // Asks at once if `may_lag` is set and there will be a current result to compare the answer with.
   void Ask(std::size_t endorser, bool may_lag);
   bool AwaitsCurrentAnswer() const;
   void TakeAnswer(std::size_t endorser, EndorserAnswer answer);
@@ -87,6 +89,7 @@ class EndorseCall final : public GatewayTask {
   bool can_pass_on_ = false;
   bool has_awaited_members_ = false;
   bool was_rejected_here_ = false;               // This peer or its chaincode has rejected the proposal.
+  bool has_current_result_ = false;              // An endorser has had all that this peer had shown.
   bool has_mismatch_ = false;                    // An endorser that is not behind has had another result.
   bool is_within_limit_ = false;                 // A Grapevine peer has endorsed, so no query was cut.
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began

@@ -25,7 +25,7 @@ class EndorserQuestion {
   EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
                    const base::Bytes& signed_proposal, Need need, Done done,
                    std::weak_ptr<endorsement::AdmittedCall> call = {},
-                   PeerQuestion::Lag lag = PeerQuestion::Lag::kWait);
+                   PeerQuestion::Lag lag = PeerQuestion::Lag::kRefuse);
   EndorserQuestion(const EndorserQuestion&) = delete;
   EndorserQuestion& operator=(const EndorserQuestion&) = delete;
 

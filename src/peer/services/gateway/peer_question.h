@@ -19,13 +19,13 @@ class PeerQuestion {
   // Says how a peer that may be behind is treated.
   enum class Lag : std::uint8_t {
     kIgnore,  // It is asked at once, and the caller must compare its answer with a current one.
-    kWait,    // It is asked even if it has not caught up in time, as by Fabric's gateway.
+    kWait,    // It is asked even if it has not caught up in time, so the caller must compare its answer too.
     kRefuse,  // It has failed if it has not caught up with this peer's own state in time.
   };
 
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise.
   PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer, PeerConnections::Request request,
-               Done done, Lag lag = Lag::kWait);
+               Done done, Lag lag = Lag::kRefuse);
   PeerQuestion(const PeerQuestion&) = delete;
   PeerQuestion& operator=(const PeerQuestion&) = delete;
 

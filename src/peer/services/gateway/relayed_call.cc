@@ -220,11 +220,9 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
 }
 
 void RelayedCall::AskEndorser(const Member& endorser) {
-  // After a refused query, a sibling may only be complete because it still holds back the blocks that this peer shows.
-  const auto lag = FindRefusedQuery(failures_) != nullptr ? PeerQuestion::Lag::kRefuse : PeerQuestion::Lag::kWait;
   endorser_ = std::make_unique<EndorserQuestion>(
       context_, *channel_, endorser, request_.signed_proposal, EndorserQuestion::Need::kResponse,
-      [this, &endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); }, call_.admitted(), lag);
+      [this, &endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); }, call_.admitted());
 }
 
 void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {
