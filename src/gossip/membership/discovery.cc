@@ -167,6 +167,11 @@ void Discovery::SendHeartbeat() {
     for (const spreading::Peer& peer : due) {
       if (watch_->IsOverdue(*roster_.table().Find(peer.pki_id), now)) parts_.comm.CheckStreams(peer.pki_id);
     }
+    // A foreign member is never overdue while its siblings relay its alive messages, and a firewall may keep it from
+    // replacing a lost stream itself.
+    for (const spreading::Peer& peer : Alive()) {
+      if (peer.organization != self_.organization) parts_.comm.CheckStreams(peer.pki_id);
+    }
   }));
 }
 

@@ -71,6 +71,15 @@ TEST(Comeback, APeerThatHasMovedGetsPushesOnItsNewStream) {
   }
 }
 
+// The moved peer's sibling goes on relaying its alive messages, so the peer behind the firewall never misses one.
+TEST(Comeback, APeerThatCannotBeDialledReplacesItsStreamToAMovedMember) {
+  const auto scenario = ReadScenario(
+      "strict: true\norganizations: {org1: 1, org2: 2}\nlinks: [{from: org2, to: org1, connects: no}]\nblocks: 1\n"
+      "events: [{at: 5s, move: peer1.org2, for: 700ms}]\nduration: 2m\nexpect: {unprovokedDeaths: 0}",
+      "");
+  ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
+}
+
 // The fault comes when the peers have been running for 15 s, and no longer wait for their first receivers.
 TEST(Comeback, NoPrivateWriteFailsAfterTheProxyOfTwoSiblingsHasRestarted) {
   ExpectComebackIsWell(PairWithFault("org1: 2", "refuse: all, for: 1.5s", 12), testing::Seeds(1).front());
