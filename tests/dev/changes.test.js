@@ -67,7 +67,7 @@ test('another package of the same definition takes effect: after new indexes, a 
   assert.equal(await second.stop(), 0);
 });
 
-test('what answers is what is on the disk, or the terminal says that it is not', { timeout: 600_000 }, async (t) => {
+test('only the code that is on the disk answers', { timeout: 600_000 }, async (t) => {
   const root = fs.mkdtempSync(path.join(example, 'test', 'workspace '));
   const put = (name, content) => {
     fs.mkdirSync(path.dirname(path.join(root, name)), { recursive: true });
@@ -101,9 +101,20 @@ test('what answers is what is on the disk, or the terminal says that it is not',
   await edit('model/source.js', "module.exports = 'blue';", /runs anew \(..\/model\/source.js\)/, 'one blue 1');
   await edit('cc/rate.txt', '2', /runs anew \(rate.txt\)/, 'one blue 2');
   await edit('cc/checkpoint.json', {}, /cc keeps running: checkpoint.json/, 'one blue 2');
-  await edit('cc/index.js', `${code('two')}}`, /SyntaxError[^]*cc is NOT what is on the disk/, 'one blue 2');
-  assert.match(network.try('chaincode', 'query', 'cc', 'Get').stderr, /^Warning: chaincode cc is broken[^]*SyntaxError/);
+  put('cc/index.js', `${code('two')}}`);
+  const refused = network.try('chaincode', 'query', 'cc', 'Get');
+  assert.deepEqual([refused.status, refused.stdout], [1, '']);
+  assert.match(refused.stderr, /chaincode cc is broken[^]*SyntaxError[^]*cannot be built/);
+  await network.says(/SyntaxError[^]*Calls of chaincode cc fail/);
   assert.match(network.run('chaincode', 'status', 'cc'), /BROKEN[^]*build +broken\n[^]*SyntaxError/);
+  // Meanwhile another chaincode is reloaded and answers, and the network can be saved and restored.
+  network.run('dev', 'save', 'broken');
+  fs.appendFileSync(path.join(other, 'index.js'), '\n');
+  network.run('chaincode', 'invoke', 'assets', 'Transfer', 'a', 'Ann');
+  await network.says(/assets has changed, and runs anew/);
+  network.run('dev', 'restore', 'broken');
+  assert.match(network.try('chaincode', 'query', 'assets', 'Read', 'a').output, /^(?=[^]*Tom)(?=[^]*Warning: chaincode cc is broken)/);
+  assert.match(network.try('chaincode', 'query', 'cc', 'Get').stderr, /^Error: .*chaincode cc is broken/);
   await edit('cc/index.js', code('two'), /runs anew/, 'two blue 2');
   await edit('cc/collections_config.json', [{ name: 'late', policy: "OR('Org1MSP.member')" }], /runs anew/, 'two blue 2');
   assert.match(network.run('chaincode', 'status', 'cc'), /late[^]*build +current/);
@@ -111,7 +122,7 @@ test('what answers is what is on the disk, or the terminal says that it is not',
   assert.equal(fs.readFileSync(path.join(root, 'builds'), 'utf8'), 'built\n'.repeat(8));
 });
 
-test('calls wait for saved code, also through another chaincode, and --no-stale-code fails them', limited, async (t) => {
+test('calls wait for saved code, also through another chaincode, and fail if it does not build', limited, async (t) => {
   const root = fs.mkdtempSync(path.join(example, 'test', 'saves '));
   const save = (name, answer) => fs.writeFileSync(`${root}/${name}/index.js`,
     `const shim = require('fabric-shim'); shim.start({ Init() {}, Invoke: async (stub) => ${answer} });`);
@@ -123,6 +134,7 @@ test('calls wait for saved code, also through another chaincode, and --no-stale-
   }
   save('inner', word('first'));
   save('outer', "stub.getArgs()[0] === 'Fail' ? shim.error('\\x1b[2J') : stub.invokeChaincode('inner', ['Get']).catch((error) => shim.error(error.message))");
+  // The test libraries of 0.7 pass --no-stale-code, which has no effect.
   const network = await Network.start(t, ['--orgs', '1', '--no-stale-code', '--chaincode', `inner=${root}/inner`, '--chaincode', `outer=${root}/outer`]);
   const contract = network.connect().network.getContract('inner');
   const state = () => JSON.parse(network.run('chaincode', 'status', 'inner', '--json')).chaincodes[0].build.state;
@@ -157,7 +169,7 @@ test('calls wait for saved code, also through another chaincode, and --no-stale-
   await assert.rejects(contract.evaluateTransaction('Get'), /FAILED_PRECONDITION: chaincode inner is broken[^]*SyntaxError/);
   assert.match(network.try('chaincode', 'query', 'outer', 'Get').stderr, /could not launch chaincode inner/);
   const { inner } = await (await fetch(new URL('/ledger/builds.json', /web UI +(\S+)/.exec(network.output)[1]))).json();
-  assert.deepEqual([inner.state, inner.answers, inner.message.includes('SyntaxError')], ['broken', false, true]);
+  assert.deepEqual([inner.state, inner.message.includes('SyntaxError')], ['broken', true]);
   // A call that changes no state leaves the status file alone.
   const statusFile = path.join(variables.GRAPEVINE_DEV, 'grapevine-dev/builds.json');
   fs.rmSync(statusFile);

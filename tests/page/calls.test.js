@@ -200,7 +200,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     const good = fs.readFileSync(source, 'utf8');
     const settings = fs.readFileSync(manifest, 'utf8');
     fs.writeFileSync(manifest, settings.replace('"index.js"', '"dist/index.js"').replace('"start"', '"build": "echo \'<b>wrong</b>\' && false", "start"'));
-    await browser.shows('#builds', /^Chaincode lots does not build\. Its old code still answers.*<b>wrong<\/b>/);
+    await browser.shows('#builds', /^Chaincode lots does not build\. Its calls fail.*<b>wrong<\/b>/);
     await fitsScreens('broken');
     fs.writeFileSync(source, `throw new Error('at the start');${good}`);
     fs.writeFileSync(manifest, settings);

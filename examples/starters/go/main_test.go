@@ -9,7 +9,7 @@ import (
 
 // The test starts a network of its own, and gives each case the same ledger.
 func TestTransfer(t *testing.T) {
-	network := grapevinetest.Start(t, grapevinetest.Chaincode("assets", "."), grapevinetest.CouchDB(), grapevinetest.NoStaleCode())
+	network := grapevinetest.Start(t, grapevinetest.Chaincode("assets", "."), grapevinetest.CouchDB())
 	alice := network.User("alice")
 	if _, err := alice.Contract("assets").SubmitTransaction("Create", "bicycle"); err != nil {
 		t.Fatal(grapevinetest.Message(err))

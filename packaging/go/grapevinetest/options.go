@@ -36,8 +36,8 @@ func Channels(names ...string) Option { return repeated("--channel=", names) }
 // CouchDB lets the peers answer rich queries.
 func CouchDB() Option { return Args("--couchdb") }
 
-// NoStaleCode lets calls fail after an edit that does not build. By default the old code answers them.
-func NoStaleCode() Option { return Args("--no-stale-code") }
+// Deprecated: NoStaleCode has no effect, because calls always fail after an edit that does not build.
+func NoStaleCode() Option { return Args() }
 
 // Check runs the network with --check. If that fails, the test fails when it ends. Warnings fail it only with
 // Args("--strict").

@@ -35,7 +35,7 @@ export interface StartOptions {
   channels?: string[];
   /** Whether rich queries are answered, as by peers with CouchDB. */
   couchdb?: boolean;
-  /** Whether the old code answers after an edit that does not build, which is the default. With `false` such calls fail. */
+  /** @deprecated It has no effect, because calls always fail after an edit that does not build. */
   staleCode?: boolean;
   /**
    * Whether `stop()` rejects if a transaction is not deterministic, or if Fabric would refuse a chaincode or a query.
@@ -95,7 +95,6 @@ export function argumentsOf(options: StartOptions): string[] {
     ...(Array.isArray(organizations) ? organizations.map((id) => `--org=${id}`) : [`--orgs=${organizations}`]),
     ...channels.map((name) => `--channel=${name}`),
     ...(couchdb ? ['--couchdb'] : []),
-    ...(options.staleCode === false ? ['--no-stale-code'] : []),
     ...(check ? [check === 'strict' ? '--strict' : '--check'] : []),
     ...args,
   ];

@@ -259,8 +259,7 @@ Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction acti
   for (const auto& [name, build] : builds.items()) {
     const std::string message = build.value("message", "");
     if (message.empty() || (!done && done.error().message.contains(message))) continue;
-    fmt::print(context.err, "Warning: chaincode {} is broken{}:\n{}\n", name,
-               build.value("answers", false) ? ", and what answers is NOT what is on the disk" : "", message);
+    fmt::print(context.err, "Warning: chaincode {} is broken:\n{}\n", name, message);
   }
   return done;
 }

@@ -133,7 +133,7 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
   dev.add_option("--debug-port", options.debug_port, "First port for debuggers; 0: any that are free")
       ->capture_default_str()
       ->type_name("PORT");
-  dev.add_flag("--no-stale-code", options.refuses_stale_code, "Fail calls after a failed build; no old code answers");
+  dev.add_flag("--no-stale-code")->group("");  // It has no effect. The test libraries of 0.7 pass it.
   AddRunOptions(dev, arguments.run);
   AddCheckOptions(dev, options);
   each("--accept", options.wishes.chaincodes.accepted, "[NAME=]KIND[:FUNCTION|:FILE:LINE]",
@@ -192,7 +192,7 @@ void GroupNetworkOptions(CLI::App& dev) {
   const auto group = [&dev](const char* title, std::initializer_list<const char*> names) {
     for (const char* name : names) dev.get_option(name)->group(title);
   };
-  group("Chaincodes", {"--chaincode", "--policy", "--collections", "--init-required", "--service", "--no-stale-code"});
+  group("Chaincodes", {"--chaincode", "--policy", "--collections", "--init-required", "--service"});
   group("Debugging", {"--debug", "--debug-port"});
   group("Tests and checks", {"--run", "--no-variables", "--coverage", "--check", "--strict", "--fail-on", "--accept"});
   group("Network", {"--file", "--channel", "--org", "--orgs", "--couchdb", "--block-time"});

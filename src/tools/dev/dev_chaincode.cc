@@ -275,10 +275,10 @@ bool DevChaincode::TakeOutdated() {
   return is_outdated_;
 }
 
-void DevChaincode::Conclude(const Result<void>& outcome, const DevNodes& nodes, bool stops_stale) {
+void DevChaincode::Conclude(const Result<void>& outcome, const DevNodes& nodes) {
   const bool is_broken = !outcome && is_managed();
   // Other chaincodes could still call the old processes. The builder starts no new ones while this file exists.
-  if (is_broken && stops_stale && is_running_ && PutFile(output() + "/unbuilt", "")) is_running_ = !Relaunch(nodes);
+  if (is_broken && is_running_ && PutFile(output() + "/unbuilt", "")) is_running_ = !Relaunch(nodes);
   if (build_output_.size() > kMaxBuildOutput)
     build_output_.replace(kMaxBuildOutput, std::string::npos, "... (the network's terminal has the rest)\n");
   failure_ = is_broken ? PrintableLines(build_output_ + outcome.error().message) : "";
@@ -295,9 +295,7 @@ void DevChaincode::Report(const Result<void>& outcome) {
   // An error may have several lines.
   world_.terminal << "Error: " << outcome.error().message << '\n';
   if (!is_managed()) return world_.Say("The definition of chaincode " + name() + " stays as it was");
-  world_.Say(is_running_
-                 ? "What answers for chaincode " + name() + " is NOT what is on the disk, until that is corrected"
-                 : "Calls of chaincode " + name() + " fail until that is corrected");
+  world_.Say("Calls of chaincode " + name() + " fail until that is corrected");
 }
 
 // Returns nothing if the network imposes no policy.

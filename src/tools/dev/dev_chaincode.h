@@ -60,9 +60,9 @@ class DevChaincode {
   base::Result<void> AwaitBuild();
   // Says whether the build has changed something that the processes depend on; if not, it tells the terminal.
   bool TakeOutdated();
-  // Makes it current or broken. If `stops_stale` is set, a broken one loses its processes.
-  void Conclude(const base::Result<void>& outcome, const DevNodes& nodes, bool stops_stale);
-  // Tells the terminal what has become of a change, and which code answers.
+  // Makes it current or broken. A broken one loses its processes.
+  void Conclude(const base::Result<void>& outcome, const DevNodes& nodes);
+  // Tells the terminal what has become of a change.
   void Report(const base::Result<void>& outcome);
   // Finds out whether the channels would accept its collections in the place of committed ones. If not, that is an
   // error with `is_strict`. Otherwise it warns, and Define keeps the committed ones.

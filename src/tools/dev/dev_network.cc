@@ -207,7 +207,7 @@ Result<void> DevNetwork::StartChaincodes() {
     Result<void>& outcome = outcomes[chaincode.name()];
     if (outcome) outcome = chaincode.AwaitRunning(*nodes_);
     if (ends_start(outcome)) return outcome;
-    chaincode.Conclude(outcome, *nodes_, options_.refuses_stale_code);
+    chaincode.Conclude(outcome, *nodes_);
     if (!outcome) chaincode.Report(outcome);
     CheckPackage(chaincode);
   }
@@ -297,7 +297,7 @@ void DevNetwork::RebuildChanged() {
     chaincode.BeginBuild();
     Result<void> done = chaincode.AwaitBuild();
     if (done && !chaincode.TakeOutdated()) {
-      chaincode.Conclude(done, *nodes_, options_.refuses_stale_code);
+      chaincode.Conclude(done, *nodes_);
       CheckPackage(chaincode);
       continue;
     }
@@ -309,7 +309,7 @@ void DevNetwork::RebuildChanged() {
     if (done) done = chaincode.AwaitRunning(*nodes_);
     const Result<void> called = done ? CallChaincodes() : Result<void>();
     if (world_.waiter.is_interrupted()) return;
-    chaincode.Conclude(done, *nodes_, options_.refuses_stale_code);
+    chaincode.Conclude(done, *nodes_);
     chaincode.Report(done);
     if (done) CheckPackage(chaincode);
     if (!called) world_.Say("Error: " + called.error().message);

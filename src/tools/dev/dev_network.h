@@ -36,7 +36,6 @@ struct DevNetworkOptions {
   bool is_checked = false;           // --check
   bool is_strict = false;            // --strict
   std::vector<std::string> failing_kinds{};  // --fail-on
-  bool refuses_stale_code = false;           // --no-stale-code
 };
 
 // Call Start, then use Connect to get clients. The caller owns the network and uses it on one thread, that of the
@@ -121,7 +120,7 @@ class DevNetwork {
   const DevWorld world_;
   runtime::PosixProcesses processes_;
   std::list<DevChaincode> chaincodes_;
-  BuildGate gate_{world_, chaincodes_, options_.refuses_stale_code};
+  BuildGate gate_{world_, chaincodes_};
   bool is_half_restored_ = false;
   std::optional<runtime::ThrowawayData> throwaway_;
   std::optional<DevNodes> nodes_;

@@ -12,7 +12,7 @@ describe('a bicycle', () => {
 
   before(async () => {
     // With `quiet`, the chaincode's output appears only if a case fails.
-    network = await start({ chaincodes: { assets: '.' }, couchdb: true, staleCode: false, quiet: true });
+    network = await start({ chaincodes: { assets: '.' }, couchdb: true, quiet: true });
     alice = await assetsOf('alice');
     await alice.submitTransaction('Create', 'bicycle');
     withBicycle = await network.snapshot();

@@ -56,7 +56,7 @@ base::Handle BuildGate::Exempt(base::Bytes signed_proposal) {
 
 base::Status BuildGate::Decide(const std::string& name) const {
   const auto called = std::ranges::find(chaincodes_, name, &DevChaincode::name);
-  if (!refuses_broken_ || called == chaincodes_.end() || called->failure().empty()) return {};
+  if (called == chaincodes_.end() || called->failure().empty()) return {};
   return {base::StatusCode::kFailedPrecondition, "chaincode " + name + " is broken:\n" + called->failure(), {}};
 }
 
@@ -82,10 +82,8 @@ std::string BuildGate::Describe() const {
   auto all = nlohmann::json::object();
   for (const DevChaincode& one : chaincodes_) {
     if (!one.is_managed()) continue;
-    all[one.name()] = {{"state", kNames.at(std::to_underlying(one.state()))},
-                       {"answers", one.is_running()},
-                       {"build", one.builds()},
-                       {"source", one.source()}};
+    all[one.name()] = {
+        {"state", kNames.at(std::to_underlying(one.state()))}, {"build", one.builds()}, {"source", one.source()}};
     if (one.state() == BuildState::kBroken)
       all[one.name()].update({{"message", one.failure()}, {"failedStep", one.failed_step()}});
   }

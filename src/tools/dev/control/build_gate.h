@@ -1,4 +1,4 @@
-// Lets a call wait until the files that were saved before it have been built.
+// Lets a call wait until the files that were saved before it have been built, and refuses it if that has failed.
 #pragma once
 
 #include <deque>
@@ -17,8 +17,7 @@ class BuildGate {
   static constexpr std::size_t kMaxWaiting = 2'000;
 
   // `world` and `chaincodes` must outlive it. The network's start is the first round.
-  BuildGate(const DevWorld& world, std::list<DevChaincode>& chaincodes, bool refuses_broken)
-      : world_(world), chaincodes_(chaincodes), refuses_broken_(refuses_broken) {}
+  BuildGate(const DevWorld& world, std::list<DevChaincode>& chaincodes) : world_(world), chaincodes_(chaincodes) {}
 
   // Calls `decided` at once, or at the end of a round.
   void Admit(const base::Bytes& signed_proposal, Decided decided);
@@ -32,8 +31,7 @@ class BuildGate {
   // Passes the waiting calls on. It runs the loop while the gateways have no room for more.
   void EndRound();
   void DropWaiting() { waiting_.clear(); }
-  // Returns {NAME: {"state", "message", "failedStep", "answers", "build", "source"}}. Commands read it in
-  // DevLayout::builds().
+  // Returns {NAME: {"state", "message", "failedStep", "build", "source"}}. Commands read it in DevLayout::builds().
   std::string Describe() const;
 
  private:
@@ -47,7 +45,6 @@ class BuildGate {
 
   const DevWorld& world_;
   std::list<DevChaincode>& chaincodes_;
-  const bool refuses_broken_;
   std::uint64_t round_ = 0;  // the last one that has begun
   std::deque<Waiting> waiting_;
   std::list<base::Bytes> exempt_;

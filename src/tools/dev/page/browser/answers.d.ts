@@ -26,8 +26,8 @@ interface Overview {
   peers: { name: string; height: number }[]; // in the chosen channel
 }
 
-/** `build` grows whenever a build has ended. `answers` tells whether a broken chaincode's old code still answers. */
-type Build = { state: 'current' | 'building' | 'broken'; build: number; failedStep?: 'build' | 'definition' | 'start'; message?: string; answers?: boolean };
+/** `build` grows whenever a build has ended. */
+type Build = { state: 'current' | 'building' | 'broken'; build: number; failedStep?: 'build' | 'definition' | 'start'; message?: string };
 
 interface Block {
   number: number;

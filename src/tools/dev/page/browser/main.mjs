@@ -77,8 +77,8 @@ async function firstView(visit) {
 const BUILD_FAILURES = {build: 'does not build', definition: 'cannot be defined', start: 'fails to start'};
 
 /** @type {(entry: [string, Build]) => HTMLElement | false} */
-const brokenBuildText = ([name, {state, failedStep = 'build', message, answers}]) => state === 'broken' && make('details', {open: true},
-  make('summary', {}, span('bad', `Chaincode ${name} ${BUILD_FAILURES[failedStep]}. `), answers ? 'Its old code still answers.' : 'Its calls fail.'), make('pre', {}, message));
+const brokenBuildText = ([name, {state, failedStep = 'build', message}]) => state === 'broken' && make('details', {open: true},
+  make('summary', {}, span('bad', `Chaincode ${name} ${BUILD_FAILURES[failedStep]}. `), 'Its calls fail.'), make('pre', {}, message));
 
 /** @type {(waiting: number) => Content[]} */
 const holdText = (waiting) => [span('warning', 'Blocks are held'), waiting > 0 && `, with ${counted(waiting, 'transaction')}`, '. ',
