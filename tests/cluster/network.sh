@@ -13,7 +13,7 @@ describe_failure() {
   tail -n 8 "$work"/logs/{kubelet,orderer,load}.log
 }
 
-# make_peer_image PROGRAM NAME:TAG: the image has the files, user and command of packaging/Containerfile, without the rest of Debian.
+# make_peer_image PROGRAM NAME:TAG CORE_YAML: the image has the files, user and command of packaging/Containerfile, without the rest of Debian.
 make_peer_image() {
   local name
   add_program "$work/root" "$1" grapevine
@@ -21,14 +21,14 @@ make_peer_image() {
   for name in sh mkdir mv cp; do add_program "$work/root" "$(command -v "$name")" "$name"; done
   mkdir -p "$work/root"/{etc/grapevine,var/lib/grapevine}
   echo 'hosts: files dns' >"$work/root/etc/nsswitch.conf"
-  sed /externalEndpoint/d "$source/tests/releases/configurations/debian-0.2.yaml" >"$work/root/etc/grapevine/core.yaml"
+  sed /externalEndpoint/d "$3" >"$work/root/etc/grapevine/core.yaml"
   import_image "$work/root" "$2" '{"User": "705:705", "WorkingDir": "/var/lib/grapevine", "Cmd": ["grapevine", "node", "start"],
     "Env": ["PATH=/usr/local/bin", "FABRIC_CFG_PATH=/etc/grapevine", "CORE_OPERATIONS_LISTENADDRESS=0.0.0.0:9443"]}'
 }
 
 make_images() {
-  make_peer_image "$grapevine" "grapevine:$version"
-  make_peer_image "$GRAPEVINE_PREVIOUS" previous:0.7.0
+  make_peer_image "$grapevine" "grapevine:$version" "$source/packaging/core.yaml"
+  make_peer_image "$GRAPEVINE_PREVIOUS" previous:0.7.0 "$source/tests/releases/configurations/debian-0.2.yaml"
   jlink -J-XX:TieredStopAtLevel=1 --add-modules java.logging,java.management,java.naming,jdk.unsupported --output "$work/root/java"
   add_libraries "$work/root" "$work"/root/java/{bin/java,lib/server/libjvm.so}
   install -d -m 1777 "$work/root/tmp"

@@ -20,13 +20,12 @@ for sign in '"type": "operating-system"' 'SrcName", "value": "openssl"'; do
   grep -qF "$sign" "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "Trivy needs $sign in the bill of materials"
 done
 
-# An upgrade keeps a peer's settings: dpkg does not own core.yaml, and the image has the values that it always had.
+# An upgrade keeps a peer's settings: dpkg does not own core.yaml, and the image has the package's values.
 [ ! -e "$work/etc/grapevine/core.yaml" ] || fail "an upgrade would replace core.yaml"
 cp "$work/usr/share/grapevine/core.yaml" "$work/etc/grapevine/"
-sed -n '/^RUN sed/,/core.yaml$/ {s/^RUN //; s| /etc| etc|; p}' "$source/packaging/Containerfile" | (cd "$work" && sh)
-values() { sed 's/ *#.*//; /^$/d' "$1"; }
-diff <(values "$source/tests/releases/configurations/debian-0.2.yaml" | grep -v externalEndpoint) \
-  <(values "$work/etc/grapevine/core.yaml") || fail "the image changes the settings of existing containers"
+sed -n '/^RUN sed/,/^USER/ {/^USER/d; s/^RUN //; s| /etc| etc|; p}' "$source/packaging/Containerfile" | (cd "$work" && sh)
+diff <(grep -v externalEndpoint "$source/packaging/core.yaml") "$work/etc/grapevine/core.yaml" ||
+  fail "the image has other settings than the package"
 
 # The service of further nodes is that of the first one, but for its folders.
 diff <(sed '1,/^\[Service\]/d; /^EnvironmentFile=/d' "$work/lib/systemd/system/grapevine.service") \

@@ -74,8 +74,7 @@ TEST(PackagingTest, VariablesOfContainersAreUnderstoodAndStrandNoSibling) {
     for (const YAML::Node& document : YAML::LoadAllFromFile(kPackaging / file)) CollectVariables(document, variables);
     EXPECT_TRUE(variables.contains("CORE_PEER_GOSSIP_BOOTSTRAP")) << file;
     ExpectNoFinding(variables);
-    const auto image = testing::SourceFolder() / "tests/releases/configurations/debian-0.2.yaml";
-    const auto configuration = LoadConfiguration(image, variables).value().reading.configuration;
+    const auto configuration = LoadConfiguration(kPackaging / "core.yaml", variables).value().reading.configuration;
     SCOPED_TRACE(file);
     ExpectSampleLimits(configuration);
     EXPECT_TRUE(configuration.election.org_leader) << file;
@@ -153,12 +152,12 @@ void ExpectAsPackage(const char* way, const config::EffectiveSettings& settings,
   }
 }
 
-// package_test.sh and cluster/chart.sh check that the image and the chart have the recorded files.
+// package_test.sh and cluster/chart.sh check that the image and the chart have the files that are used here.
 TEST(InstallationsTest, EachDocumentedWayGivesTheSamePeer) {
   const auto archive = InstalledSettings(FirstYamlBlock("docs/operate/joining.md"));
   ExpectAsPackage("archive", archive, {});
   for (const char* example : {"packaging/compose.yaml", "packaging/kubernetes.yaml"}) {
-    ExpectAsPackage(example, InstalledSettings(ReleasedFile("debian-0.2.yaml"), VariablesInYaml(SourceText(example))),
+    ExpectAsPackage(example, InstalledSettings(SourceText("packaging/core.yaml"), VariablesInYaml(SourceText(example))),
                     {});
   }
   ExpectAsPackage("chart", InstalledSettings(ReleasedFile("chart-0.8.yaml")), {"grapevine.drain."});
