@@ -168,11 +168,16 @@ expect 1 'Read .*channel-artifacts' dev --fork --private --port 0 --folder broke
 [ ! -e broken/grapevine-dev/nodes ] || fail "a failed fork has left its nodes' data"
 [ "$(height)" = "$before" ] || fail "the real network got a transaction"
 
+echo "A position is not recorded for a pipe, whose reader may lose lines"
+expect 1 'Append to a file.*--from' channel tail "${remote[@]}" --no-wait --resume position
+expect 1 'Append to a file.*--from' channel tail --folder "$REAL" --no-wait --resume position
+[ ! -e position ] || fail "the position was recorded"
+
 echo "A remote tail waits for new blocks, and ends at a signal"
-mkfifo lines
-grapevine channel tail "${remote[@]}" --from newest --resume position > lines &
+touch lines
+grapevine channel tail "${remote[@]}" --from newest --resume position >> lines &
 tail=$!
-exec 3< lines
+exec 3< <(exec tail -n +1 -f --pid=$tail lines)
 read -r line <&3
 invoke put late 1
 read -r line <&3

@@ -64,6 +64,12 @@ class Tail {
       : options_(options), source_(source), context_(context), end_(context.out) {}
 
   Result<void> Run() {
+    if (!options_.resume.empty() && end_.output() >= 0) {
+      return Fail(ErrorCode::kInvalid,
+                  "--resume cannot print to a pipe or socket, because it would skip the lines that a failed reader has "
+                  "not stored. Append to a file with >>, or let the reader store its position and pass that with "
+                  "--from (docs/develop/off-chain.md)");
+    }
     if (source_.is_remote()) return RunRemotely();
     if (const auto begun = Begin(); !begun) return EndedBy(begun.error());
     for (bool waits = false;; waits = !options_.no_wait || position_.block < stored_height_) {
@@ -233,7 +239,7 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
           "Where to begin: BLOCK, BLOCK:TRANSACTION, oldest (block 0) or newest (default: oldest, also if it is empty)")
       ->type_name("POSITION");
   tail->add_option("--resume", options->resume,
-                   "File that records the position, to resume from there; --from applies only until it exists")
+                   "File that records the position, to resume there; not with a pipe. --from applies until it exists")
       ->type_name("FILE");
   tail->add_option("--chaincode", options->chaincode, "Only transactions that call this chaincode or touch its data")
       ->type_name("NAME");
