@@ -77,6 +77,32 @@ chaincodes: [{name: store, channel: trade, path: ${JSON.stringify(process.env.ST
     assert.deepEqual(valuesOf(list('n')), { n100000: 'last' });
   });
 
+  await t.test('a listing and a query are whole unless a limit is given, also over the network', () => {
+    const keys = Array.from({ length: 10001 }, (_, i) => `m${i + 10000}`);
+    load(Object.fromEntries(keys.map((key, m) => [key, { m }])));
+    const variables = network.variables();
+    const remote = ['-c', 'trade', '--address', variables.CORE_PEER_ADDRESS];
+    const rowsOf = (...args) => {
+      const printed = JSON.parse(succeed(['state', ...args, '--json'], { cwd, env: { ...process.env, ...variables }, maxBuffer: Infinity }));
+      return (printed.keys ?? printed.entries).map(({ key }) => key);
+    };
+    for (const target of [remote, []]) {
+      assert.deepEqual(rowsOf('list', 'store', 'm', ...target), keys);
+      assert.deepEqual(rowsOf('query', 'store', '{"selector":{"m":{"$gte":0}}}', ...target), keys);
+    }
+    assert.deepEqual(rowsOf('query', 'store', '{"selector":{"m":{"$gte":8000}},"sort":[{"m":"desc"}]}'), keys.slice(8000).reverse());
+    assert.deepEqual(rowsOf('list', 'store', 'm', '--limit', '2', ...remote), keys.slice(0, 2));
+    load(Object.fromEntries(keys.map((key) => [key, null])));
+  });
+
+  await t.test('a history that exceeds one answer is an error', () => {
+    for (const letter of 'abcd') load({ long: letter.repeat(6 << 20) });
+    load({ long: null });
+    const cut = grapevine(['state', 'get', 'store', 'long', '--history'], { cwd, stdio: ['ignore', 'ignore', 'pipe'] });
+    assert.equal(cut.status, 1);
+    assert.match(cut.stderr, /only its newest 4 changes.*channel tail --chaincode store/);
+  });
+
   await t.test("the web UI lists a member's private keys in their order, and the hashes elsewhere", async () => {
     const keys = Array.from({ length: 60 }, (_, i) => `k${i + 10}`);
     const { block } = JSON.parse(load(Object.fromEntries(keys.map((key) => [key, 'x'.repeat(20000)])), ['--collection', 'offers', '--json']).stdout);

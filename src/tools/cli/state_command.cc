@@ -17,6 +17,7 @@
 #include "cli/ledger_source.h"
 #include "cli/subcommands.h"
 #include "client/printable.h"
+#include "committer/key_history.h"
 #include "dev/calls/shown_text.h"
 #include "dev/control/state_file.h"
 #include "dev/dev_protocol.h"
@@ -96,6 +97,19 @@ std::string PlaceOf(const json& entry) {
                      entry.value("transaction", std::uint64_t{0}));
 }
 
+std::string StateBytesOf(const json& entry) {
+  return entry.value("value", base::DecodeBase64(entry.value("valueBase64", "")).value_or(""));
+}
+
+// Returns whether the history has ended at a bound of the peer's answer, and not at the ledger's first block.
+bool IsHistoryCut(const json& state) {
+  if (state.value("historyComplete", true)) return false;
+  std::size_t bytes = 0;
+  for (const json& change : state["history"]) bytes += StateBytesOf(change).size();
+  const committer::KeyHistoryLimits limits;
+  return state["history"].size() >= limits.max_changes || bytes > limits.max_value_bytes;
+}
+
 void PrintKey(const json& state, std::ostream& out) {
   if (state.value("exists", false)) {
     fmt::print(out, "value    {}\nversion  {}\n", ValueOf(state), PlaceOf(state));
@@ -110,7 +124,7 @@ void PrintKey(const json& state, std::ostream& out) {
                Printable(change.value("id", "")),
                change.value("deleted", false) ? "deleted" : "value " + ValueOf(change));
   }
-  if (state.contains("snapshotBlock")) {
+  if (state.contains("snapshotBlock") && !IsHistoryCut(state)) {
     fmt::print(out, "  (older changes are left out; the ledger begins with the snapshot of block {})\n",
                state.value("snapshotBlock", std::uint64_t{0}));
   } else if (!state.value("historyComplete", true)) {
@@ -127,43 +141,76 @@ Result<void> Get(const StateOptions& options, std::ostream& out) {
   const auto print = [&](const json& state) { PrintKey(state, out); };
   const auto answer =
       options.collection.empty() ? source.Call(kAdminState, request) : AskForPrivateKey(options, target.channel, key);
-  return PrintAnswer(target, answer, out, print, PrintableJson);
+  GRAPEVINE_TRY(PrintAnswer(target, answer, out, print, PrintableJson));
+  if (!IsHistoryCut(*answer)) return {};
+  return base::Fail(base::ErrorCode::kExhausted,
+                    "the history is too long for one answer, and only its newest {} changes are shown; `grapevine "
+                    "channel tail --chaincode {} --no-wait` prints all writes",
+                    answer->at("history").size(), target.chaincode);
 }
 
-void PrintStateEntry(const json& entry, std::ostream& out) {
-  constexpr std::size_t kShownValueBytes = 200;
-  const std::string value = entry.value("value", base::DecodeBase64(entry.value("valueBase64", "")).value_or(""));
-  fmt::print(out, "{}\t{}\n", Printable(TypedKey(entry.value("key", ""))), ShownValue(value, kShownValueBytes));
-}
+// Prints rows as they arrive, so that a large state needs no memory. In JSON they are the list `name` of an object.
+// That object stays open unless Finish is called, so the output of a failed command is no valid JSON.
+class StateRows {
+ public:
+  StateRows(std::ostream& out, bool is_json, const char* name) : out_(out), is_json_(is_json), name_(name) {}
 
-// Prints the keys as their parts arrive, so that a large state needs no memory unless JSON is wanted.
+  void Print(const json& entry) {
+    if (!is_json_) {
+      fmt::print(out_, "{}\t{}\n", Printable(TypedKey(entry.value("key", ""))),
+                 ShownValue(StateBytesOf(entry), kShownValueBytes));
+      return;
+    }
+    std::string text = count_++ == 0 ? fmt::format("{{\n  \"{}\": [\n    ", name_) : ",\n    ";
+    for (const char one : PrintableJson(entry)) {
+      text += one;
+      if (one == '\n') text += "    ";
+    }
+    out_ << text;
+  }
+
+  // Ends the JSON with the members of `rest`, which must have at least one.
+  void Finish(const json& rest) {
+    if (!is_json_) return;
+    out_ << (count_ == 0 ? fmt::format("{{\n  \"{}\": [],", name_) : "\n  ],") << PrintableJson(rest).substr(1) << '\n';
+  }
+
+ private:
+  static constexpr std::size_t kShownValueBytes = 200;
+
+  std::ostream& out_;
+  bool is_json_;
+  const char* name_;
+  std::size_t count_ = 0;
+};
+
 Result<void> ListState(const StateOptions& options, CommandContext& context) {
-  constexpr std::size_t kRemoteKeyLimit = 10'000;
   std::ostream& out = context.out;
   const auto prefix = ParseTypedKey(options.key);
   GRAPEVINE_ASSIGN(const auto& start, prefix ? ParseTypedKey(options.start) : prefix);
   LedgerSource source(options.target);
   GRAPEVINE_ASSIGN(const auto& target, ChooseStateTarget(options, source));
-  json all = {{"channel", target.channel}, {"chaincode", target.chaincode}, {"keys", json::array()}};
+  StateRows rows(out, target.json, "keys");
+  json rest = {{"channel", target.channel}, {"chaincode", target.chaincode}};
   json request = {{"channel", target.channel}, {"chaincode", target.chaincode}, {"prefix", *prefix}, {"start", start}};
-  if (!options.collection.empty()) all["collection"] = options.collection;
-  std::size_t left = options.limit.value_or(source.is_remote() ? kRemoteKeyLimit : SIZE_MAX);
-  while (out.flush() && !all.contains("next") && !request["start"].is_null()) {
+  if (!options.collection.empty()) rest["collection"] = options.collection;
+  std::size_t left = options.limit.value_or(SIZE_MAX);
+  while (out.flush() && !rest.contains("next") && !request["start"].is_null()) {
     GRAPEVINE_ASSIGN(auto&& part, options.collection.empty() ? source.Call(kAdminKeys, request)
                                                              : AskForPrivateKeys(options, request));
     for (json& entry : part["keys"]) {
       if (left-- == 0) {
-        all["next"] = TypedKey(entry.value("key", ""));
+        rest["next"] = TypedKey(entry.value("key", ""));
         fmt::print(context.err, "not finished: continue with --start and the key {}\n",
-                   Printable(all.value("next", "")));
+                   Printable(rest.value("next", "")));
         break;
       }
       entry.erase("policy");  // Only `state get` shows it, as for public keys.
-      target.json ? all["keys"].push_back(std::move(entry)) : PrintStateEntry(entry, out);
+      rows.Print(entry);
     }
     request["start"] = part["next"];
   }
-  if (target.json) fmt::print(out, "{}\n", PrintableJson(all));
+  rows.Finish(rest);
   return {};
 }
 
@@ -176,7 +223,7 @@ void AddStateList(CLI::App& state, CommandContext& context) {
   AddChannelOption(*list, options.target);
   list->add_option("CHAINCODE", options.target.chaincode, "Name of the chaincode")->required();
   list->add_option("PREFIX", options.key, "Only keys that begin so, written as for `state get`");
-  list->add_option("--limit", options.limit, "Stop after this many keys (default: 10000 over the network, else all)");
+  list->add_option("--limit", options.limit, "Stop after this many keys (default: all)");
   list->add_option("--start", options.start, "Continue with this key")->type_name("KEY");
   AddCollectionOption(*list, options);
   list->footer(
@@ -247,8 +294,8 @@ struct StateQueryOptions {
   LedgerTarget target;
   std::string query;
   std::string bookmark;
-  std::size_t limit = 100;
-  std::uint64_t max_documents = 1'000'000;
+  std::size_t limit = SIZE_MAX;
+  std::uint64_t max_documents = UINT64_MAX;
 };
 
 void PrintQueryPlan(const json& plan, std::size_t rows, std::ostream& out) {
@@ -272,7 +319,7 @@ Result<void> QueryState(const StateQueryOptions& options, CommandContext& contex
   GRAPEVINE_ASSIGN(const auto& target, source.WithChannel());
   json request = {{"channel", target.channel}, {"chaincode", target.chaincode}, {"query", options.query}};
   json answer = {{"bookmark", options.bookmark}};
-  json entries = json::array();
+  StateRows printed(context.out, target.json, "entries");
   std::size_t rows = 0;
   std::uint64_t documents = 0;
   while (context.out && answer.contains("bookmark") && rows < options.limit && documents < options.max_documents) {
@@ -280,13 +327,13 @@ Result<void> QueryState(const StateQueryOptions& options, CommandContext& contex
     GRAPEVINE_ASSIGN(answer, source.Call(kAdminQuery, request));
     rows += answer["entries"].size();
     documents += answer.value("documentsRead", std::uint64_t{0});
-    for (const json& entry : answer["entries"])
-      target.json ? entries.push_back(entry) : PrintStateEntry(entry, context.out);
+    for (const json& entry : answer["entries"]) printed.Print(entry);
     context.out.flush();
   }
-  answer["entries"] = std::move(entries);
+  answer.erase("entries");
   answer["documentsRead"] = documents;
-  target.json ? fmt::print(context.out, "{}\n", PrintableJson(answer)) : PrintQueryPlan(answer, rows, context.err);
+  printed.Finish(answer);
+  if (!target.json) PrintQueryPlan(answer, rows, context.err);
   return {};
 } catch (const json::exception& error) {
   return base::Fail(base::ErrorCode::kInvalid, "the peer's answer cannot be read: {}", error.what());
@@ -301,8 +348,8 @@ void AddStateQuery(CLI::App& state, CommandContext& context) {
   AddChannelOption(*query, options->target);
   query->add_option("CHAINCODE", options->target.chaincode, "Name of the chaincode")->required();
   query->add_option("QUERY", options->query, "The JSON that a chaincode would pass to GetQueryResult")->required();
-  query->add_option("--limit", options->limit, "Stop after this many rows (default: 100)")->check(positive);
-  query->add_option("--max-documents", options->max_documents, "Stop after reading about this many (default: 1000000)")
+  query->add_option("--limit", options->limit, "Stop after this many rows (default: all)")->check(positive);
+  query->add_option("--max-documents", options->max_documents, "Stop after reading about this many (default: all)")
       ->check(positive);
   query->add_option("--bookmark", options->bookmark, "Continue where the same query has stopped");
   query->footer(
@@ -322,7 +369,7 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
   AddChannelOption(*get, options.target);
   get->add_option("CHAINCODE", options.target.chaincode, "Name of the chaincode")->required();
   get->add_option("KEY", options.key, "Key; \\0 in it stands for a zero byte, and \\\\ for a backslash")->required();
-  get->add_flag("--history", options.history, "All values that it had, with their transactions");
+  get->add_flag("--history", options.history, "The values that it had, with their transactions");
   AddCollectionOption(*get, options)->excludes("--history");
   get->footer(
       "A composite key begins with \\0, and \\0 ends its type and each of its parts.\n"
