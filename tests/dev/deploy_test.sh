@@ -131,6 +131,21 @@ eval "expect 2 'The commit is held back.*Not approved yet by Org3MSP' ${printed#
 expect 0 'version 2.0, sequence 1, Init required.*Committed sequence 1.*awaits Init' lone=four.tgz --org Org3 \
   --version 2.0 --init-required --policy "AND('Org1MSP.peer', 'Org3MSP.peer')"
 
+echo "A deployment that cannot discover the further peers needs --only-named-peers"
+without_discovery() {
+  expect 0 'is deployed' store=one.tgz
+  # Discovery admits only the channel's writers. The administrator keeps the lifecycle's queries.
+  for query in QueryChaincodeDefinition QueryChaincodeDefinitions CheckCommitReadiness; do
+    grapevine channel change acl _lifecycle/$query /Channel/Application/Readers --yes
+  done
+  grapevine channel change policy /Channel/Application/Writers "OR('Org1MSP.client')" --yes --force
+  expect 1 'and add --only-named-peers.*discovery does not tell' store=one.tgz --skip-query --yes
+  expect 0 'note +discovery does not tell.*is deployed' store=one.tgz --skip-query --only-named-peers
+}
+mkdir alone && cp one.tgz alone
+{ declare -f; echo without_discovery; } > alone/step.sh
+(cd alone && grapevine dev --port 0 --orgs 1 --folder . --run 'bash -eu step.sh' > said 2>&1) || fail "$(cat alone/said)"
+
 echo "A service has the package that peers derive from its address"
 expect 0 'start it at service.invalid:9999 with CHAINCODE_ID=remote:[0-9a-f]{64}.*Init required' remote=service.invalid:9999 --init-required --dry-run
 expect 2 'must be running at service.invalid:9999.*deploy remote=YOUR_HOST:PORT ' remote=service.invalid:9999

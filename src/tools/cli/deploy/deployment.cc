@@ -168,13 +168,11 @@ Result<void> Deployment::CheckTerms(const ChaincodeTerms& terms) const {
 }
 
 // A further peer that has the package joins the deployment, so that it is probed too.
-std::vector<std::string> Deployment::FindPeersLeftOut(const DeploymentPlan& plan, const std::string& package_id) {
+Result<std::vector<std::string>> Deployment::FindPeersLeftOut(const DeploymentPlan& plan,
+                                                              const std::string& package_id) {
   const auto discovered = gateway().DiscoverPeers(channel_);
-  if (!discovered) {
-    say_(fmt::format("Warning: discovery does not tell whether {} has further peers: {}", facts_.msp_id,
-                     discovered.error().message));
-    return {};
-  }
+  if (!discovered)
+    return base::Wrap(discovered.error(), "discovery does not tell whether {} has further peers", facts_.msp_id);
   std::vector<std::string> lines;
   for (const DiscoveredPeer& other : *discovered) {
     if (other.msp_id != facts_.msp_id || std::ranges::count(peers_, other.identity, &Peer::identity) > 0) continue;
@@ -225,10 +223,13 @@ Result<DeploymentPlan> Deployment::Plan(const DeploymentWish& wish, const Deploy
   auto plan = adopted.terms ? Replan(adopted, /*waits=*/false) : PlanDeployment(wish, facts_);
   if (!plan) return plan;
   GRAPEVINE_TRY(plan->is_committed || !plan->approves ? Result<void>() : CheckTerms(plan->terms));
-  const std::vector<std::string> left_out = FindPeersLeftOut(*plan, wish.package_id);
-  for (const std::string& line : left_out) (scope.is_only_named ? plan->notes : plan->changes).push_back(line);
-  if (!left_out.empty() && !scope.is_only_named)
-    plan->beyond_yes.emplace_back("name each peer with a further --address, or add --only-named-peers");
+  const auto left_out = FindPeersLeftOut(*plan, wish.package_id);
+  const std::vector<std::string> lines = left_out ? *left_out : std::vector{left_out.error().message};
+  for (const std::string& line : lines) (scope.is_only_named ? plan->notes : plan->changes).push_back(line);
+  if (!lines.empty() && !scope.is_only_named) {
+    plan->beyond_yes.emplace_back(left_out ? "name each peer with a further --address, or add --only-named-peers"
+                                           : "name each peer with --address, and add --only-named-peers");
+  }
   return plan;
 }
 

@@ -91,7 +91,7 @@ class Deployment {
   base::Result<DeploymentPlan> Replan(const DeploymentWish& wish, bool waits);
   void Reconnect(Peer& peer);
   base::Result<void> CheckTerms(const ChaincodeTerms& terms) const;
-  std::vector<std::string> FindPeersLeftOut(const DeploymentPlan& plan, const std::string& package_id);
+  base::Result<std::vector<std::string>> FindPeersLeftOut(const DeploymentPlan& plan, const std::string& package_id);
   base::Result<void> Install(const DeployedPackage& package);
   std::optional<Failure> SubmitStep(const DeploymentPlan& plan, const std::string& package_id,
                                     const std::set<std::string>& failed_organizations);
