@@ -151,7 +151,8 @@ bool MethodTable::Dispatch(std::shared_ptr<StreamCore> request) {
   if (found == state_->methods.end()) {
     if (may_come_ && may_come_()) {
       request->Finish({.code = StatusCode::kUnavailable,
-                       .message = "the server is starting or stopping: try again later",
+                       .message = "the server is starting or stopping, or is a restored peer that has not caught up: "
+                                  "try again later, or see `grapevine node status`",
                        .details = {}});
     } else {
       request->Finish({.code = StatusCode::kUnimplemented,

@@ -191,7 +191,9 @@ TEST_F(SmokeTest, AMethodThatMayComeIsUnavailable) {
   Connect(MutualClient());
   bool is_starting = true;
   server_->ExpectMethods([&] { return is_starting; });
-  EXPECT_EQ(CallUnary("/test.Echo/Later", {}).status.code, StatusCode::kUnavailable);
+  const Status refusal = CallUnary("/test.Echo/Later", {}).status;
+  EXPECT_EQ(refusal.code, StatusCode::kUnavailable);
+  EXPECT_TRUE(refusal.message.contains("restored peer")) << refusal.message;
   EXPECT_EQ(CallUnary(kUnary, Bytes(std::string("hello"))).status, Status{});
   is_starting = false;
   EXPECT_EQ(CallUnary("/test.Echo/Later", {}).status.code, StatusCode::kUnimplemented);
