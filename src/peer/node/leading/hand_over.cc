@@ -22,35 +22,49 @@ HandOver::HandOver(base::Environment environment, std::string channel, SupplyCon
 
 void HandOver::Look(const Supply& supply, const delivery::DeliverClient* deliver) {
   const base::SteadyTime now = environment_.executor.Now();
-  if (deliver == nullptr) {
-    orderers_.reset();
-    late_at_.reset();
-  } else if (!orderers_) {
-    orderers_.emplace(config_, now);
+  const bool leads = deliver != nullptr;
+  if (!leads) slow_.late_at.reset();
+  const bool has_orderers = WatchOrderers(now, supply, leads);
+  WithdrawIfSupplied(supply, leads, has_orderers);
+  if (!leads || now < next_offer_) return;
+  has_orderers ? ResignIfSlow(now, supply, deliver->state()) : OfferAsCutOff(supply);
+}
+
+bool HandOver::WatchOrderers(base::SteadyTime now, const Supply& supply, bool leads) {
+  if (!leads) {
+    cut_off_.orderers.reset();
+    return false;
   }
+  if (!cut_off_.orderers) cut_off_.orderers.emplace(config_, now);
   // Heights are left out: blocks that come by way of other organisations do not make a good leader.
-  const bool has_orderers =
-      orderers_ && orderers_->Look(now, {.has_source = supply.has_source, .failures = supply.failures});
-  if (cut_off_at_ && (deliver == nullptr ? supply.height > *cut_off_at_ : has_orderers && supply.has_source)) {
-    cut_off_at_.reset();
-    election_.WithdrawOffer();
+  return cut_off_.orderers->Look(now, {.has_source = supply.has_source, .failures = supply.failures});
+}
+
+void HandOver::WithdrawIfSupplied(const Supply& supply, bool leads, bool has_orderers) {
+  if (!cut_off_.offered_at) return;
+  const bool is_supplied = leads ? has_orderers && supply.has_source : supply.height > *cut_off_.offered_at;
+  if (!is_supplied) return;
+  cut_off_.offered_at.reset();
+  election_.WithdrawOffer();
+}
+
+void HandOver::OfferAsCutOff(const Supply& supply) {
+  if (!election_.OfferLeadership()) return;
+  cut_off_.offered_at = supply.height;
+  Offered("this peer gets no blocks from the ordering service, or cannot store them");
+}
+
+void HandOver::ResignIfSlow(base::SteadyTime now, const Supply& supply, const delivery::DeliverState& state) {
+  if (state.is_falling_behind && !slow_.late_at && now >= slow_.ignored_until) {
+    slow_.late_at = supply.height;
+    slow_.late_since = now;
   }
-  if (deliver == nullptr || now < next_offer_) return;
-  if (!has_orderers) {
-    if (!election_.OfferLeadership()) return;
-    cut_off_at_ = supply.height;
-    return Offered("this peer gets no blocks from the ordering service, or cannot store them");
-  }
-  const delivery::DeliverState state = deliver->state();
-  if (state.is_falling_behind && !late_at_ && now >= next_late_offer_) {
-    late_at_ = supply.height;
-    late_since_ = now;
-  }
+  if (!slow_.late_at) return;
   // A follower that took over sooner would fetch again what is on its way to it.
-  if (!late_at_ || (supply.known < *late_at_ && now - late_since_ < kLongestWaitForFollowers)) return;
-  late_at_.reset();
+  if (supply.known < *slow_.late_at && now - slow_.late_since < kLongestWaitForFollowers) return;
+  slow_.late_at.reset();
   if (!election_.Resign()) return;
-  next_late_offer_ = now + base::DoublingPause(late_offers_++, kPauseBetweenOffers, kLongestPauseBetweenOffers);
+  slow_.ignored_until = now + base::DoublingPause(slow_.offers++, kPauseBetweenOffers, kLongestPauseBetweenOffers);
   Offered(fmt::format("blocks take more than {} s to arrive from {}; this peer's line or processor is too slow",
                       delivery::kLateAfter / std::chrono::seconds(1), state.endpoint));
 }
