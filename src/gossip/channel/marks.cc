@@ -1,22 +1,17 @@
 #include "channel/marks.h"
 
-#include <string>
-#include <utility>
-
 #include "wire/field_reader.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::channel {
 
 namespace {
 constexpr std::uint32_t kRolesField = 0x4756;
-constexpr char kRolesTag[] = "\xb0\xf5\x08";  // This begins a varint field with that number.
 }  // namespace
 
 base::Bytes WithRoles(const base::Bytes& payload, std::uint8_t roles) {
   if (roles == 0) return payload;
-  std::string marked(payload.view());
-  marked.append(kRolesTag).push_back(static_cast<char>(roles));
-  return base::Bytes(std::move(marked));
+  return base::Bytes(wire::FieldWriter().Raw(payload.view()).Integer(kRolesField, roles).Take());
 }
 
 std::uint64_t NonceOf(const ChannelMember* member) {

@@ -16,7 +16,8 @@ inline constexpr std::uint64_t kStateTransferNonce = 0x4757;
 // These marks are in the lowest bits of a state info's nonce. The other bits name its author's site.
 inline constexpr std::uint64_t kMarkBits = 0xffff;
 
-// The roles are bits of a field of their own, because the marks and the site take all bits of the nonce.
+// The roles are bits of a field of their own, because the marks and the site take all bits of the nonce. Peers of
+// other releases read them, so a bit keeps its meaning. No release has used the value 8, which is free for a new role.
 inline constexpr std::uint8_t kSponsorRole = 1;    // The peer pushes to peers outside the trees.
 inline constexpr std::uint8_t kStandbyRole = 2;    // It can replace the leader at once.
 inline constexpr std::uint8_t kRescueRole = 4;     // It rescues stalled peers, and itself.
