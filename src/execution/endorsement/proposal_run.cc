@@ -94,7 +94,11 @@ std::string ErrorInResponse(const protos::Response& response) {
 
 }  // namespace
 
-ProposalRun::~ProposalRun() { ReportDeparture(); }
+ProposalRun::~ProposalRun() {
+  ReportDeparture();
+  pending_.Reset();
+  id_claim_.Reset();  // Its release uses `proposal_` and `repeats_`, so it comes before any member is destroyed.
+}
 
 bool ProposalRun::Detach(std::move_only_function<void(base::UnaryResult)> ended) {
   if (invocation_ == nullptr || !context_.parts.chaincodes->IsRunning(invocable_.package_id)) return false;
@@ -174,6 +178,8 @@ void ProposalRun::Check(const ProposalTarget& target) {
   };
   pending_ = admitted == nullptr ? start() : admitted->CheckCreator(target.creator, std::move(start));
 }
+
+void ProposalRun::Restart() { Check(TargetOf(signed_proposal_)); }
 
 bool ProposalRun::Accept(CheckedProposal proposal) {
   if (proposal && (*proposal)->channel != channel_) {
@@ -299,7 +305,7 @@ Result<InvocableChaincode> ProposalRun::FindChaincode(const std::string& name, c
 void ProposalRun::LookedUp(LookUp found) {
   // A configuration block that came meanwhile may have revoked the client, and the state may already be newer.
   if (const msp::ChannelConfigPtr now = view_->config(); now == nullptr || now->sequence() != config_->sequence()) {
-    return Check(TargetOf(signed_proposal_));
+    return Restart();
   }
   if (!found.readable) return Refuse(StatusCode::kUnavailable, found.readable.error().message);
   if (proposal_ == nullptr && !Accept(std::move(found.proposal))) return;
@@ -368,10 +374,9 @@ void ProposalRun::Execute() {
     });
   } else if (!entry->second->IsAwaited()) {
     base::MarkRecovery("repeated-proposal");
-    scope_.reset();
-    std::string().swap(message_);
+    DiscardExecution();
     pending_ = entry->second->repeats_.Add(
-        [this] { pending_ = context_.environment.executor.After({}, [this] { Check(TargetOf(signed_proposal_)); }); });
+        [this] { pending_ = context_.environment.executor.After({}, [this] { Restart(); }); });
     return;
   }
   outcome_.version = invocable_.version;
@@ -427,7 +432,10 @@ void ProposalRun::RunLifecycle() {
                  : scope_->jobs.Run(std::move(invoke), std::move(responded));
 }
 
+// Several outcomes can hold at once. What the peer has noted in the scope comes before what the chaincode says, because
+// a chaincode may have ignored the peer's error, or failed because of it.
 void ProposalRun::Ended(Result<Message> message) {
+  // Memory is first: the turn ends with every outcome, and an execution whose reads or writes were dropped is void.
   if (const auto call = call_.lock()) {
     const std::size_t bytes = message ? message->payload().size() + message->chaincode_event().size() : 0;
     call->EndTurn();
@@ -435,6 +443,8 @@ void ProposalRun::Ended(Result<Message> message) {
     if (!call->TakeForPassing(bytes * AdmittedCall::kResultCopies)) scope_->lacks_memory = true;
     if (!call->CheckLimit() || (scope_->lacks_memory && message && IsAwaited())) return ExecuteAgainWithMemory(*call);
   }
+  // A refused query comes before UNAVAILABLE, after which a gateway would ask a peer that may give the incomplete
+  // answer.
   if (scope_->short_query) {
     refusal_ = RefusalOf(*scope_->short_query);
     LogFailure(context_.environment.log, signed_proposal_, scope_->short_query->message);
@@ -444,27 +454,33 @@ void ProposalRun::Ended(Result<Message> message) {
     LogFailure(context_.environment.log, signed_proposal_, scope_->unavailable);
     return Respond(ErrorResponse(scope_->unavailable));
   }
+  // UNAVAILABLE is known now, so the client does not wait for a change of collections and a second execution.
   if (!scope_->unavailable.empty()) return Refuse(StatusCode::kUnavailable, scope_->unavailable);
   if (scope_->missed_change) {
     if (message && IsAwaited() && !has_awaited_change_)
       return ExecuteAgainAfter(*std::exchange(scope_->missed_change, {}));
     return Refuse(StatusCode::kUnavailable, view_->NotCurrent().message);
   }
+  // A timeout or a crash of the chaincode is counted and logged even if the client has left.
   if (!message) {
     return FailSimulation(
         fmt::format("{}{}: {}", texts::kExecutionFailed, proposal_->transaction_id, message.error().message));
   }
   if (!IsAwaited() || scope_->lacks_memory) return Refuse(StatusCode::kCancelled, kNotAwaited);
-  if (message->type() == Message::ERROR) {
-    return FailSimulation(fmt::format("{}: {}", texts::kChaincodeFailed, message->payload()));
+  TakeResult(*message);
+}
+
+void ProposalRun::TakeResult(Message& message) {
+  if (message.type() == Message::ERROR) {
+    return FailSimulation(fmt::format("{}: {}", texts::kChaincodeFailed, message.payload()));
   }
-  auto response = wire::Decode<protos::Response>(std::exchange(*message->mutable_payload(), {}));
+  auto response = wire::Decode<protos::Response>(std::exchange(*message.mutable_payload(), {}));
   if (!response) {
     return FailSimulation(fmt::format("failed to unmarshal response for transaction {}: {}", proposal_->transaction_id,
                                       response.error().message));
   }
-  if (message->has_chaincode_event() && response->status() < kFirstFailure) {
-    auto event = OwnEvent(message->chaincode_event(), proposal_->chaincode, proposal_->transaction_id);
+  if (message.has_chaincode_event() && response->status() < kFirstFailure) {
+    auto event = OwnEvent(message.chaincode_event(), proposal_->chaincode, proposal_->transaction_id);
     if (!event) return FailSimulation("the event of the chaincode does not decode: " + event.error().message);
     outcome_.event = std::move(*event);
   }
@@ -475,6 +491,7 @@ void ProposalRun::DiscardExecution() {
   invocation_.reset();
   package_call_.reset();
   scope_.reset();
+  std::string().swap(message_);
   id_claim_.Reset();
   if (record_ != nullptr) record_ = std::make_shared<Execution>();
 }
@@ -482,7 +499,7 @@ void ProposalRun::DiscardExecution() {
 void ProposalRun::ExecuteAgainWithMemory(AdmittedCall& call) {
   if (const auto fits = call.CheckLimit(); !fits) return Refuse(StatusCode::kResourceExhausted, fits.error().message);
   DiscardExecution();
-  pending_ = call.AwaitMemoryAgain([this] { Check(TargetOf(signed_proposal_)); });
+  pending_ = call.AwaitMemoryAgain([this] { Restart(); });
 }
 
 // Only queries of system chaincodes have large results, so nothing that has had an effect is repeated.
@@ -501,7 +518,7 @@ void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
   DiscardExecution();
   if (const auto call = call_.lock()) call->ForgetExecution();
   const auto reached = [this](const Result<void>& outcome) {
-    outcome ? Check(TargetOf(signed_proposal_)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
+    outcome ? Restart() : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
   committer::ChannelView* const channel = context_.channels.Find(change.channel);
   auto waiting = channel != nullptr ? channel->RequireHeight(channel->collections_height(change.chaincode), reached)

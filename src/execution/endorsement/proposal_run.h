@@ -19,7 +19,27 @@
 
 namespace grapevine::endorsement {
 
-// One executor.
+// A run is a chain of callbacks on one executor. It waits for one thing at a time: `pending_`, `invocation_` or
+// `package_call_`. The steps are:
+//
+// 1. Check: Start waits for the client's turn, and Check has a worker verify the proposal.
+// 2. Look up: AwaitCollections and OpenState find the transaction id and the chaincode. LookedUp makes the scope.
+//    A proposal without a channel skips this step. For a known client, one job of a worker does steps 1 and 2.
+// 3. Execute: Invoke calls a system chaincode, or _lifecycle, or Execute, whose result goes to Ended.
+// 4. Answer: Respond, Finish, Finished, Distribute and Endorse build and sign the endorsement. End gives the answer.
+//
+// Four causes lead back to step 1, by Restart:
+//
+// * LookedUp finds that the channel's configuration has changed. There is no scope yet.
+// * Execute finds that an abandoned run still executes the same transaction id, and waits for its end.
+// * The execution has lacked memory, and ExecuteAgainWithMemory waits for more.
+// * The execution has missed a change of collections, and ExecuteAgainAfter waits for its block. This happens once.
+//
+// The last three call DiscardExecution before they wait. Steps 1 and 2 then replace the rest of the attempt's members.
+//
+// End may destroy this object. Refuse, Fail, FailSimulation and Answer always call End, and most steps can. So a step
+// uses no member after it has called one of these or another step: write `return Refuse(...)`. Only Start, Check and
+// Abort never answer within the call.
 class ProposalRun {
  public:
   // `answer` runs once, as an event of its own, and may destroy this object.
@@ -70,6 +90,7 @@ class ProposalRun {
 
   // Checks the proposal against the channel's present configuration, and goes on from there.
   void Check(const ProposalTarget& target);
+  void Restart();
   void Checked(CheckedProposal proposal);
   // False: that was the answer, and this object may be gone.
   bool Accept(CheckedProposal proposal);
@@ -89,6 +110,8 @@ class ProposalRun {
   void Execute();
 
   void Ended(base::Result<chaincode::Message> message);
+  void TakeResult(chaincode::Message& message);
+  // Frees what the attempt holds, and its transaction id.
   void DiscardExecution();
   void ExecuteAgainWithMemory(AdmittedCall& call);
   void RespondWithinMemory(protos::Response response);
@@ -113,6 +136,7 @@ class ProposalRun {
   void ReportDeparture();
   bool IsAwaited() const { return !is_detached_ && !(is_cancelled_ && is_cancelled_()); }
 
+  // These belong to the call, and outlast a restart.
   const EndorserContext& context_;
   const base::SteadyTime since_;
   base::Bytes signed_proposal_;
@@ -122,32 +146,38 @@ class ProposalRun {
   std::function<bool()> is_cancelled_;
   bool is_detached_ = false;
   Purpose purpose_ = Purpose::kEndorsement;
-  bool is_evaluation_ = false;  // Only the response is needed.
-  bool is_successful_ = false;
+  bool is_evaluation_ = false;       // Only the response is needed.
   bool has_awaited_change_ = false;  // The chaincode runs for the second time.
-  // These are committer::ChannelView::collections_height before the state was opened.
-  std::uint64_t own_collections_height_ = 0;
-  std::uint64_t any_collections_height_ = 0;
+  std::string channel_;              // the channel that it names
+  std::move_only_function<void(std::shared_ptr<const Execution>)> report_;
+  base::Observers<> repeats_;  // They are told when the transaction id is free.
 
-  std::string channel_;                     // the channel that it names
+  // Steps 1 and 2 set these in each attempt.
   committer::ChannelView* view_ = nullptr;  // that channel; null if it is not served
   ChannelCaches* caches_ = nullptr;         // null in the same case
   msp::ChannelConfigPtr config_;            // that channel's configuration
   msp::IdentityPtr known_;                  // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;
-  std::shared_ptr<Scope> scope_;  // null without a simulation
-  std::uint64_t height_ = 0;      // the height at which it is simulated
+  // These two are committer::ChannelView::collections_height before the state was opened.
+  std::uint64_t own_collections_height_ = 0;
+  std::uint64_t any_collections_height_ = 0;
+  std::uint64_t height_ = 0;  // the height at which it is simulated
   InvocableChaincode invocable_;
-  std::string message_;  // for the chaincode, until it is invoked
+
+  // DiscardExecution resets these.
+  std::shared_ptr<Scope> scope_;  // null without a simulation
+  std::string message_;           // for the chaincode, until it is invoked
   std::unique_ptr<Invocation> invocation_;
   std::unique_ptr<PackageCall> package_call_;
+  std::shared_ptr<Execution> record_;  // null unless it is observed
+  base::Handle id_claim_;  // It holds the entry in EndorserContext::executing, whose key points into `proposal_`.
+
+  // These describe the answer. No restart follows Respond.
   Outcome outcome_;
   int status_ = 0;                              // the response's status
   QueryRefusal refusal_ = QueryRefusal::kNone;  // for kRefusalField
-  std::shared_ptr<Execution> record_;           // null unless it is observed
-  std::move_only_function<void(std::shared_ptr<const Execution>)> report_;
-  base::Observers<> repeats_;  // They are told when the transaction id is free.
-  base::Handle id_claim_;
+  bool is_successful_ = false;                  // for the metrics
+
   base::Handle pending_;
 };
 
