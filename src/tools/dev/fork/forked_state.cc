@@ -123,9 +123,12 @@ Result<void> ForkedState::Apply(const std::vector<RemoteBlock>& blocks) {
   return values_->Write(delivered, /*sync=*/false);
 }
 
+// Moves the changes from `pending_` to the store. The last block carries the newest value of every changed key.
 Result<void> ForkedState::WritePending() {
   if (pending_blocks_.empty()) return {};
   for (const auto& [name_space, keys] : pending_.namespaces()) pending_blocks_.back().updates[name_space].keys = keys;
+  // `validator_` refers to `pending_`, so the object is emptied in place. The validator then finds the same values in
+  // the store, once `written_` has forgotten the older ones.
   pending_ = state::MemoryState(written_);
   pending_bytes_ = 0;
   written_.Forget();
@@ -208,6 +211,8 @@ Result<void> ForkedState::CopyPrivateData(const std::string& organization, const
     }
     set.Clear();
   };
+  // The scan is in the order of the keys, which begin with their place. So the writes of a set follow each other, and a
+  // new place ends the set. Otherwise a second part of a set would replace the first in the store.
   auto scanned = values_->Scan(kProvedWrite, [&](ByteView key, ByteView write) {
     key.remove_prefix(kProvedWrite.size());
     if (auto next = privatestore::TakePlace(key); next != place) {
