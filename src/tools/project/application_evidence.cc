@@ -15,6 +15,8 @@ namespace grapevine::tools::project {
 namespace {
 
 constexpr std::size_t kMaxExpressionTokens = 80;
+// This stands for a value, or a part of one, that only the running application knows: `"users/" + name` is "users/*".
+constexpr char kUnknownValue[] = "*";
 
 bool IsSettingsFile(const std::string& path) {
   const std::string name = base::ToLower(LastPartOf(path));
@@ -25,6 +27,15 @@ bool IsSettingsFile(const std::string& path) {
          !ContainsAny(name, {"configtx", "tsconfig", "fabric-ca", "fablo", "update", "block", "modified", "mspconfig"});
 }
 
+// Tells whether any rule sees a file. Some rules are loose: in a file that has nothing to do with Fabric, they would
+// take `registerUser("j.doe")` for an affiliation, and "dbConnection.json" for a connection profile. A new rule needs
+// its word here. A word without its first letter matches both cases of that letter.
+bool MentionsFabric(std::string_view text) {
+  return ContainsAny(
+      text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT", "Contract",
+             "Network(", "Organizations", "keystore", "connection", "ccp", "FabricCA", "caClient", "ffiliation"});
+}
+
 bool IsReplacedTemplate(const ProjectFiles& files, const std::string& path) {
   return std::ranges::any_of(kTemplateSuffixes, [&](std::string_view suffix) {
     return !suffix.empty() && path.ends_with(suffix) &&
@@ -32,10 +43,12 @@ bool IsReplacedTemplate(const ProjectFiles& files, const std::string& path) {
   });
 }
 
+// Adds what one file says to the evidence.
 class ApplicationReader {
  public:
   ApplicationReader(ApplicationEvidence& evidence, Place place) : evidence_(evidence), place_(std::move(place)) {}
 
+  // Reads a file with lines such as `CHANNEL_NAME=bread`, or JSON such as `{"channelName": "bread"}`.
   void ReadSettings(const std::string& text) {
     for (const std::string_view line : LinesOf(text)) {
       ++place_.line;
@@ -57,6 +70,7 @@ class ApplicationReader {
     }
   }
 
+  // Reads the strings, calls and assignments of a program, and CA keys as in `ccp.certificateAuthorities["ca.mill"]`.
   void ReadSource(const std::string& text) {
     evidence_.uses_ca |= place_.rank != Rank::kDistant && ContainsAny(text, {"FabricCAServices(", "HFCAClient"});
     tokens_ = SourceTokensOf(text, place_.file.ends_with(".py"));
@@ -80,6 +94,7 @@ class ApplicationReader {
   static std::string LastName(std::string_view dotted) { return std::string(dotted.substr(dotted.rfind('.') + 1)); }
   bool IsAt(std::size_t at, char sign) const { return at < tokens_.size() && tokens_[at].Is(sign); }
 
+  // Reads `CHANNEL_NAME=${CHANNEL:-bread}`, or `name: bread` below a line `channel:` of less depth.
   void ReadSetting(std::string_view line, std::size_t depth) {
     line = base::Trim(line, " \t\r-,{");
     const std::size_t sign = line.find_first_of("=:");
@@ -127,6 +142,8 @@ class ApplicationReader {
       evidence_.paths.push_back({place_, path});
   }
 
+  // Reads a literal such as "${fabric.channel:bread}", or one with an option, such as "approveformyorg
+  // --init-required".
   void ReadString(const std::string& text) {
     // Spring writes a setting with its default as ${KEY:VALUE}.
     if (text.starts_with("${") && text.ends_with('}')) {
@@ -152,7 +169,8 @@ class ApplicationReader {
       evidence_.affiliations.push_back({place_, name});
   }
 
-  // The samples' buildCAClient, which many applications have copied, takes the CA's key in the profile.
+  // Reads `buildCAClient(FabricCAServices, ccp, "ca.mill")`. Many applications have copied this function of the
+  // samples, which takes the CA's key in the profile.
   void ReadCaKeys(std::size_t open) {
     for (const std::string& argument : ArgumentsFrom(open)) {
       if (argument.starts_with("ca") && evidence_.ca_keys.size() < kMaxCandidates)
@@ -160,6 +178,7 @@ class ApplicationReader {
     }
   }
 
+  // Reads `gateway.getNetwork("bread")`, `fs.readFileSync(keyPath)` or `registerUser(ca, "bob", "mill.sales")`.
   void ReadCall(std::size_t at) {
     const std::string function = base::ToLower(LastName(tokens_[at].text));
     if (function.ends_with("caclient")) return ReadCaKeys(at + 1);
@@ -181,13 +200,14 @@ class ApplicationReader {
     is_channel || function.starts_with("get") ? AddName(is_channel, value, !is_method) : AddPath(value);
   }
 
+  // Reads `channelName = "bread"`, `channelName := "bread"` or `channelName: string = "bread"`, and keeps the constant.
   void ReadAssignment(std::size_t at) {
     const std::string name = LastName(
         tokens_[at > 1 && IsOneOf(tokens_[at].text, {"string", "String", "str"}) ? at - (IsAt(at - 1, ':') ? 2 : 1)
                                                                                  : at]
             .text);
     const std::string value = ValueFrom(at + (IsAt(at + 1, ':') && IsAt(at + 2, '=') ? 3 : 2));
-    if (value == "*") return;
+    if (value == kUnknownValue) return;
     constants_[name] = value;
     if (Folded(name) == "affiliation") AddAffiliation(value);
     AddNamed(Folded(name), value);
@@ -197,7 +217,7 @@ class ApplicationReader {
   std::string Constant(std::string_view name) const {
     if (name == "__dirname") return ".";
     const auto found = constants_.find(LastName(name));
-    return found == constants_.end() ? "*" : found->second;
+    return found == constants_.end() ? kUnknownValue : found->second;
   }
 
   std::string Interpolated(std::string_view text) const {
@@ -208,7 +228,7 @@ class ApplicationReader {
       value.append(text.substr(0, open)).append(Constant(text.substr(open + 2, close - open - 2)));
       text.remove_prefix(close + 1);
     }
-    return ReplaceAll(ReplaceAll(value.append(text), "%s", "*"), "%d", "*");
+    return ReplaceAll(ReplaceAll(value.append(text), "%s", kUnknownValue), "%d", kUnknownValue);
   }
 
   std::string ValueFrom(std::size_t at) {
@@ -236,7 +256,7 @@ class ApplicationReader {
       }
     }
     const bool is_condition = IsAt(next_, '?') || ((IsAt(next_, '=') || IsAt(next_, '!')) && IsAt(next_ + 1, '='));
-    return is_condition || value.size() > kMaxProjectPath ? "*" : value;
+    return is_condition || value.size() > kMaxProjectPath ? kUnknownValue : value;
   }
 
   // Reads from the opening bracket of a call up to its closing one.
@@ -249,13 +269,13 @@ class ApplicationReader {
   }
 
   std::string Term() {
-    if (next_ >= end_ || tokens_[next_].kind == Kind::kSign) return "*";
+    if (next_ >= end_ || tokens_[next_].kind == Kind::kSign) return kUnknownValue;
     const SourceToken& token = tokens_[next_++];
     if (token.kind == Kind::kString) return Interpolated(token.text);
     if (IsAt(next_, '<') && IsAt(next_ + 2, '>')) next_ += 3;
     if (!IsAt(next_, '(')) return Constant(token.text);
     const std::vector<std::string> arguments = Arguments();
-    if (!IsAt(next_, ')')) return "*";
+    if (!IsAt(next_, ')')) return kUnknownValue;
     ++next_;
     return ValueOfCall(token.text, arguments);
   }
@@ -264,12 +284,12 @@ class ApplicationReader {
     const std::string whole = base::ToLower(dotted);
     const std::string function = LastName(whole);
     if (function == "cwd") return ".";
-    if (arguments.empty()) return "*";
+    if (arguments.empty()) return kUnknownValue;
     if (IsOneOf(function, {"sprintf", "format", "clean", "abs", "require"})) return arguments[0];
     if (!IsOneOf(function, {"join", "resolve"}) && !IsOneOf(whole, {"paths.get", "path.of"})) {
       return arguments.size() == 2 && ContainsAny(whole, {"env", "default", "config", "property", "optional"})
                  ? arguments[1]
-                 : "*";
+                 : kUnknownValue;
     }
     const bool is_of_module = IsOneOf(CutAt(whole, '.').first, {"path", "paths", "filepath", "os", function});
     std::string path = is_of_module ? "" : Constant(dotted.substr(0, dotted.rfind('.')));
@@ -322,10 +342,7 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
     const std::string& path = paths[count];
     const std::string text = files.TextOf(path);
     bytes += text.size();
-    if (!ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT",
-                            "Contract", "Network(", "Organizations", "keystore", "connection", "ccp", "FabricCA",
-                            "caClient", "ffiliation"}))
-      continue;
+    if (!MentionsFabric(text)) continue;
     ApplicationReader reader(evidence,
                              {.file = path, .rank = IsInSamples(files, path) ? Rank::kDistant : Rank::kApplication});
     IsSourceFile(path) ? reader.ReadSource(text) : reader.ReadSettings(text);
