@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/grpc_methods.h"
@@ -24,10 +23,95 @@ namespace {
 
 // This outlasts a failover past two faulty machines, so that the checker sees how long such a call takes.
 constexpr base::Duration kCallTimeout = 100s;
-// A strict run has the deadlines of Fabric's samples, in the order of ClientCall::Method.
-constexpr std::array kSampleTimeouts = {5s, 15s, 5s, 60s, 5s};
 constexpr std::uint64_t kAccounts = 6;  // There are so many public ones, and as many private ones.
 constexpr std::uint64_t kWholeShare = 1'000'000;
+
+// These are the numbers of the fields in Fabric's messages.
+namespace bank_fields {
+// This covers gateway.EvaluateRequest, EndorseRequest, SubmitRequest and CommitStatusRequest. Their content is the
+// proposal, the transaction or the client's identity.
+struct Request {
+  static constexpr std::uint32_t kTransactionId = 1, kChannel = 2, kContent = 3;
+};
+// This covers common.Envelope and the gateway's signed requests.
+struct Envelope {
+  static constexpr std::uint32_t kPayload = 1, kSignature = 2;
+};
+struct EvaluateResponse {
+  static constexpr std::uint32_t kResult = 1;
+};
+struct EndorseResponse {
+  static constexpr std::uint32_t kEnvelope = 1;
+};
+struct CommitStatusResponse {
+  static constexpr std::uint32_t kCode = 1, kBlock = 2;
+};
+struct EventsRequest {
+  static constexpr std::uint32_t kChannel = 1, kChaincode = 2, kIdentity = 3, kStart = 4, kAfterTransaction = 5;
+};
+struct EventsResponse {
+  static constexpr std::uint32_t kEvents = 1, kBlock = 2;
+};
+struct ChaincodeEvent {
+  static constexpr std::uint32_t kTransactionId = 2, kPayload = 4;
+};
+struct SeekPosition {
+  static constexpr std::uint32_t kSpecified = 3;
+};
+struct SeekSpecified {
+  static constexpr std::uint32_t kNumber = 1;
+};
+struct ProposalResponse {
+  static constexpr std::uint32_t kResponse = 4;
+};
+struct Response {
+  static constexpr std::uint32_t kMessage = 2, kPayload = 3;
+};
+struct BlockchainInfo {
+  static constexpr std::uint32_t kHeight = 1;
+};
+// Each detail of a google.rpc.Status is an Any, whose value is a gateway.ErrorDetail.
+struct Status {
+  static constexpr std::uint32_t kDetails = 3;
+};
+struct Any {
+  static constexpr std::uint32_t kValue = 2;
+};
+struct ErrorDetail {
+  static constexpr std::uint32_t kAddress = 1, kMessage = 3;
+};
+}  // namespace bank_fields
+
+struct BankMethod {
+  const char* path;
+  base::Duration sample_timeout;  // A strict run has this deadline, as Fabric's samples do.
+};
+
+BankMethod BankMethodOf(ClientCall::Method method) {
+  using enum ClientCall::Method;
+  switch (method) {
+    case kEvaluate:
+      return {methods::kEvaluate, 5s};
+    case kEndorse:
+      return {methods::kEndorse, 15s};
+    case kSubmit:
+      return {methods::kSubmit, 5s};
+    case kCommitStatus:
+      return {methods::kCommitStatus, 60s};
+    case kHeight:
+      break;
+  }
+  return {methods::kProcessProposal, 5s};
+}
+
+std::string EncodeBankRequest(base::ByteView transaction, base::ByteView channel, base::ByteView content) {
+  using bank_fields::Request;
+  return FieldWriter()
+      .Bytes(Request::kTransactionId, transaction)
+      .Bytes(Request::kChannel, channel)
+      .Bytes(Request::kContent, content)
+      .Take();
+}
 
 // Adds the reads and writes of a namespace or collection, in which `name` turns a key or its hash into the key.
 void AddAccesses(const auto& set, const auto& name, ClientCall& call, std::vector<BankWrite>& writes) {
@@ -105,7 +189,7 @@ void BankClient::Invoke(const Operation& operation) {
   Propose({.method = operation.is_query() ? ClientCall::Method::kEvaluate : ClientCall::Method::kEndorse,
            .transaction = proposal.id,
            .operation = operation},
-          base::Bytes(FieldWriter().Bytes(1, proposal.id).Bytes(2, channel_).Bytes(3, proposal.bytes).Take()),
+          base::Bytes(EncodeBankRequest(proposal.id, channel_, proposal.bytes)),
           is_hasty ? std::optional(random_.Between(1ms, 5ms + operation.busy())) : std::nullopt);
 }
 
@@ -119,17 +203,14 @@ void BankClient::Propose(const ClientCall& call, const base::Bytes& request, std
       const auto repeat = [this, again, request] { Propose(again, request, std::nullopt); };
       host_.executor().After(1s, lifetime_.Guard(repeat)).Detach();
     } else if (ended.status.ok() && ended.method == ClientCall::Method::kEndorse) {
-      Submit(ended, NestedField(response, {1, 1}));
+      Submit(ended, NestedField(response, {bank_fields::EndorseResponse::kEnvelope, bank_fields::Envelope::kPayload}));
     }
   });
 }
 
 void BankClient::Submit(const ClientCall& endorsed, base::ByteView payload) {
-  const auto request = [&](base::ByteView third) {
-    return FieldWriter().Bytes(1, endorsed.transaction).Bytes(2, channel_).Bytes(3, third).Take();
-  };
-  const base::Bytes submission(request(Signed(payload)));
-  const base::Bytes question(Signed(request(user_.SerializedIdentity())));
+  const base::Bytes submission(EncodeBankRequest(endorsed.transaction, channel_, Signed(payload)));
+  const base::Bytes question(Signed(EncodeBankRequest(endorsed.transaction, channel_, user_.SerializedIdentity())));
   const ClientCall call{
       .method = ClientCall::Method::kSubmit, .transaction = endorsed.transaction, .operation = endorsed.operation};
   if (random_.Chance(settings_.hasty_per_million, kWholeShare)) Send(call, submission, 2ms, {});
@@ -158,10 +239,14 @@ void BankClient::ReadBack(const std::string& key) {
 void BankClient::Listen() {
   ClientHistory::Listener& listener = history_.listeners[organization_];
   const ClientEvent last = listener.events.empty() ? ClientEvent() : listener.events.back();
-  const std::string position = FieldWriter().Element(3, FieldWriter().Integer(1, last.block).Take()).Take();
+  const std::string block = FieldWriter().Integer(bank_fields::SeekSpecified::kNumber, last.block).Take();
+  using bank_fields::EventsRequest;
   FieldWriter request;
-  request.Bytes(1, channel_).Bytes(2, kBank).Bytes(3, user_.SerializedIdentity());
-  request.Bytes(4, position).Bytes(5, last.transaction);
+  request.Bytes(EventsRequest::kChannel, channel_)
+      .Bytes(EventsRequest::kChaincode, kBank)
+      .Bytes(EventsRequest::kIdentity, user_.SerializedIdentity())
+      .Bytes(EventsRequest::kStart, FieldWriter().Element(bank_fields::SeekPosition::kSpecified, block).Take())
+      .Bytes(EventsRequest::kAfterTransaction, last.transaction);
   listening_ = link_.Send(
       {.method = methods::kChaincodeEvents,
        .message = base::Bytes(Signed(request.written())),
@@ -172,21 +257,21 @@ void BankClient::Listen() {
 }
 
 void BankClient::TakeEvents(const std::string& peer, const base::Bytes& response) {
-  for (const base::ByteView event : RepeatedField(response, 1)) {
+  using bank_fields::ChaincodeEvent, bank_fields::EventsResponse;
+  for (const base::ByteView event : RepeatedField(response, EventsResponse::kEvents)) {
     history_.listeners[organization_].events.push_back(
-        {peer, Now(), IntegerField(response, 2), std::string(NestedField(event, {2}))});
-    if (random_.Chance(1, 3)) ReadBack(std::string(NestedField(event, {4})));
+        {peer, Now(), IntegerField(response, EventsResponse::kBlock),
+         std::string(NestedField(event, {ChaincodeEvent::kTransactionId}))});
+    if (random_.Chance(1, 3)) ReadBack(std::string(NestedField(event, {ChaincodeEvent::kPayload})));
   }
 }
 
 void BankClient::Send(const ClientCall& call, base::Bytes request, std::optional<base::Duration> haste, Done done) {
-  constexpr std::array kPaths = {methods::kEvaluate, methods::kEndorse, methods::kSubmit, methods::kCommitStatus,
-                                 methods::kProcessProposal};
-  const base::Duration timeout =
-      haste.value_or(history_.is_strict ? kSampleTimeouts[std::to_underlying(call.method)] : kCallTimeout);
+  const BankMethod method = BankMethodOf(call.method);
+  const base::Duration timeout = haste.value_or(history_.is_strict ? method.sample_timeout : kCallTimeout);
   const auto open = std::make_shared<std::pair<ClientCall, base::Bytes>>(call, base::Bytes());
   open->first.is_hasty = haste.has_value();
-  ClientLink::Request sent{kPaths[std::to_underlying(call.method)], std::move(request), timeout};
+  ClientLink::Request sent{method.path, std::move(request), timeout};
   sent.on_start = [this, open, timeout](const std::string& peer) {
     open->first.organization = organization_;
     open->first.peer = peer;
@@ -199,8 +284,10 @@ void BankClient::Send(const ClientCall& call, base::Bytes request, std::optional
     auto& [ended, response] = *open;
     ended.ended = Now();
     ended.status = {status.code, status.message, ""};
-    for (const base::ByteView detail : RepeatedField(status.details, 3)) {
-      ended.status.message += fmt::format("; {}: {}", NestedField(detail, {2, 1}), NestedField(detail, {2, 3}));
+    for (const base::ByteView any : RepeatedField(status.details, bank_fields::Status::kDetails)) {
+      const base::ByteView detail = NestedField(any, {bank_fields::Any::kValue});
+      ended.status.message += fmt::format("; {}: {}", NestedField(detail, {bank_fields::ErrorDetail::kAddress}),
+                                          NestedField(detail, {bank_fields::ErrorDetail::kMessage}));
     }
     if (status.ok()) ReadResponse(response, ended);
     history_.calls.push_back(ended);
@@ -213,17 +300,21 @@ void BankClient::Send(const ClientCall& call, base::Bytes request, std::optional
 
 void BankClient::ReadResponse(base::ByteView response, ClientCall& call) const {
   using enum ClientCall::Method;
+  using bank_fields::Response;
   if (call.method == kEvaluate) {
-    call.executors.emplace_back(NestedField(response, {1, 2}));
-    call.result = NestedField(response, {1, 3});
+    const base::ByteView result = NestedField(response, {bank_fields::EvaluateResponse::kResult});
+    call.executors.emplace_back(NestedField(result, {Response::kMessage}));
+    call.result = NestedField(result, {Response::kPayload});
   } else if (call.method == kEndorse) {
-    ReadTransaction(NestedField(response, {1}), call);
+    ReadTransaction(NestedField(response, {bank_fields::EndorseResponse::kEnvelope}), call);
   } else if (call.method == kCommitStatus) {
-    call.is_valid = IntegerField(response, 1) == 0;
-    call.height = IntegerField(response, 2) + 1;
+    call.is_valid = IntegerField(response, bank_fields::CommitStatusResponse::kCode) == 0;
+    call.height = IntegerField(response, bank_fields::CommitStatusResponse::kBlock) + 1;
   } else if (call.method == kHeight) {
-    call.height = IntegerField(NestedField(response, {4, 3}), 1);
-    if (call.height == 0) call.status = {base::StatusCode::kUnknown, std::string(NestedField(response, {4, 2})), ""};
+    const base::ByteView result = NestedField(response, {bank_fields::ProposalResponse::kResponse});
+    call.height = IntegerField(NestedField(result, {Response::kPayload}), bank_fields::BlockchainInfo::kHeight);
+    if (call.height == 0)
+      call.status = {base::StatusCode::kUnknown, std::string(NestedField(result, {Response::kMessage})), ""};
   }
 }
 
@@ -255,7 +346,8 @@ void BankClient::ReadTransaction(base::ByteView envelope, ClientCall& call) cons
 }
 
 std::string BankClient::Signed(base::ByteView content) const {
-  return FieldWriter().Bytes(1, content).Bytes(2, user_.key.Sign(content)).Take();
+  using bank_fields::Envelope;
+  return FieldWriter().Bytes(Envelope::kPayload, content).Bytes(Envelope::kSignature, user_.key.Sign(content)).Take();
 }
 
 }  // namespace grapevine::scenario
