@@ -547,7 +547,10 @@ void ProposalRun::Respond(protos::Response response) {
     if (config_ != nullptr) context_.metrics.NotEndorsed(channel_, proposal_->chaincode);
     return Answer(outcome_.response);
   }
-  if (status_ < kFirstFailure && config_ == nullptr) return Answer(outcome_.response);
+  if (status_ < kFirstFailure && config_ == nullptr) {
+    is_successful_ = true;  // Without a channel nothing is endorsed.
+    return Answer(outcome_.response);
+  }
   Finish();
 }
 
@@ -704,8 +707,7 @@ void ProposalRun::Abort(StatusCode code, std::string message) {
 
 void ProposalRun::End(base::UnaryResult result) {
   if (proposal_ != nullptr) {
-    const bool is_successful = is_successful_ || (channel_.empty() && status_ < kFirstFailure);
-    context_.metrics.Answered(channel_, proposal_->chaincode, is_successful,
+    context_.metrics.Answered(channel_, proposal_->chaincode, is_successful_,
                               context_.environment.executor.Now() - since_);
   }
   auto answer = std::exchange(answer_, nullptr);

@@ -156,6 +156,16 @@ TEST(Endorser, ProposalsAreCounted) {
   }
 }
 
+TEST(Endorser, AProposalWithoutAChannelIsSuccessfulOnlyIfItIsAnswered) {
+  QueryWorld world;
+  const base::Metrics& metrics = world.peer.metrics();
+  const Question join{.channel = "", .chaincode = "cscc", .arguments = {"JoinChain", ""}};
+  ASSERT_EQ(world.Send(join).status.code, base::StatusCode::kUnimplemented);
+  EXPECT_EQ(metrics.CounterValue("endorser_successful_proposals"), 0U);
+  world.Ask({.channel = "", .chaincode = "cscc", .arguments = {"GetChannels"}});
+  EXPECT_EQ(metrics.CounterValue("endorser_successful_proposals"), 1U);
+}
+
 TEST(Endorser, ProposalsThatAreRefused) {
   QueryWorld world;
   const Question good{.arguments = {"GetChainInfo", "mychannel"}};
