@@ -17,6 +17,9 @@ namespace {
 constexpr std::size_t kMaxExpressionTokens = 80;
 // This stands for a value, or a part of one, that only the running application knows: `"users/" + name` is "users/*".
 constexpr char kUnknownValue[] = "*";
+// These options of Fabric's programs change the network, but are understood only in shell scripts.
+constexpr const char* kUnreadOptions[] = {"--signature-policy", "--collections-config", "--init-required", "--id.attrs",
+                                          "-ccep"};
 
 bool IsSettingsFile(const std::string& path) {
   const std::string name = base::ToLower(LastPartOf(path));
@@ -31,9 +34,12 @@ bool IsSettingsFile(const std::string& path) {
 // take `registerUser("j.doe")` for an affiliation, and "dbConnection.json" for a connection profile. A new rule needs
 // its word here. A word without its first letter matches both cases of that letter.
 bool MentionsFabric(std::string_view text) {
-  return ContainsAny(
-      text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT", "Contract",
-             "Network(", "Organizations", "keystore", "connection", "ccp", "FabricCA", "caClient", "ffiliation"});
+  return ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT",
+                            "Contract", "Network("}) ||
+         ContainsAny(text, {"Organizations", "keystore", "signcerts", "connection", "ccp"}) ||
+         ContainsAny(text, {"FabricCA", "caClient", "CaClient", "CAClient", "certificateAuthorities", "ffiliation",
+                            "AFFILIATION"}) ||
+         std::ranges::any_of(kUnreadOptions, [&](const char* option) { return text.contains(option); });
 }
 
 bool IsReplacedTemplate(const ProjectFiles& files, const std::string& path) {
@@ -152,8 +158,7 @@ class ApplicationReader {
       AddPath(value);
     }
     if (!text.contains('-') || evidence_.unread_options.size() == kMaxCandidates) return;
-    for (const char* option :
-         {"--signature-policy", "--collections-config", "--init-required", "--id.attrs", "-ccep"}) {
+    for (const char* option : kUnreadOptions) {
       if (text.contains(option)) evidence_.unread_options.push_back({place_, option});
     }
   }

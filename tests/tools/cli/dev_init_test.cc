@@ -15,6 +15,7 @@
 #include "dev/dev_files.h"
 #include "dev/dev_network.h"
 #include "dev/plan_file.h"
+#include "project/application_evidence.h"
 #include "project/compose.h"
 #include "project/crypto_config.h"
 #include "project/find_network.h"
@@ -239,6 +240,29 @@ TEST(DevInit, ACommittedProfileIsRenewedIfTheApplicationOpensIt) {
   EXPECT_THAT(PlanFor(texts).profiles, ElementsAre(::testing::Field(&DevCopy::to, "api/connection-org2.json")));
   EXPECT_TRUE(PlanFor(texts).copies.empty());
   EXPECT_THAT(WrittenFor(texts), HasSubstr("  # - cli/connection-org1.yaml\n"));
+}
+
+ApplicationEvidence EvidenceInSource(const std::string& source) {
+  Notes notes;
+  return ReadApplications(InMemory({{"app.js", source}}), {}, notes);
+}
+
+TEST(DevInit, ASourceFileIsReadForOneWordOfARule) {
+  EXPECT_TRUE(EvidenceInSource("ca = HFCAClient.createNewInstance(url, null);").uses_ca);
+  for (const char* source :
+       {"buildCAClient(sdk, profile, 'ca.mill');", "ca = profile.certificateAuthorities['ca.mill'];"})
+    EXPECT_THAT(EvidenceInSource(source).ca_keys, ElementsAre(::testing::Field(&Candidate::value, "ca.mill")))
+        << source;
+  EXPECT_EQ(EvidenceInSource("const file = 'msp/signcerts/cert.pem';").paths.size(), 1U);
+  EXPECT_EQ(EvidenceInSource("const AFFILIATION = 'mill.sales';").affiliations.size(), 1U);
+  for (const std::string option : {"--id.attrs", "--init-required", "-ccep"})
+    EXPECT_EQ(EvidenceInSource("run('" + option + "', more);").unread_options.size(), 1U) << option;
+}
+
+TEST(DevInit, ASourceFileWithoutAWordOfFabricSaysNothing) {
+  const ApplicationEvidence evidence = EvidenceInSource("db = require('./dbConnection.json'); registerUser('j.doe');");
+  EXPECT_TRUE(evidence.paths.empty());
+  EXPECT_TRUE(evidence.affiliations.empty());
 }
 
 TEST(DevInit, NoFolderLiesOutsideTheProjectAndTextsStayTexts) {
