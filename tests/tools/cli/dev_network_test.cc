@@ -26,7 +26,9 @@
 #include "msp/certificate.h"
 #include "orderer/configuration.pb.h"
 #include "ordering/channel_rules.h"
+#include "privatestore/store/imported_sets.h"
 #include "project/starter.h"
+#include "simulation/simulated_disk.h"
 #include "support/paths.h"
 #include "testnet/transactions.h"
 #include "wire/field_writer.h"
@@ -267,6 +269,29 @@ TEST_F(DevNetworkTest, AForkTakesNoWrongValueOrCodeAndAnInterruptedOneLeavesNoth
   EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("The fork was interrupted"));
   EXPECT_FALSE(std::filesystem::exists(kept->path() + "/grapevine-dev/fork"));
   EXPECT_EQ(ReadPlainFile(earlier, "the plan").value(), "an earlier chain");
+}
+
+TEST_F(DevNetworkTest, TheLastPrivateValueOfAForkIsDurableEvenIfItFillsABatch) {
+  ASSERT_EQ(Start({.msp_ids = {"Org1MSP"}, .chaincodes = {.chaincodes = {"store=" + store_}}}), "");
+  const std::string value(4 << 20, 'v');
+  ASSERT_EQ(Submit("Org1", {"mychannel", "store", {"putpvt", "_implicit_org_Org1MSP", "a"}, {{"value", value}}}),
+            "code 0");
+  const auto client = network_->Connect("Org1", "").value();
+  const auto folder = TemporaryFolder::Make("fork").value();
+  const auto fork =
+      ForkedState::Open(network_->world().files, folder->path(), "mychannel", state::StateDatabase::kLevelDb).value();
+  ASSERT_TRUE(RemoteBlocks(*client, "mychannel")
+                  .ReadRange({.last = 3, .with_private_data = true},
+                             [&](const RemoteBlock& block) { return fork->Apply({block}).has_value(); }));
+  ASSERT_TRUE(fork->Finish({}));
+
+  simulation::SimulatedDisk disk;
+  ASSERT_TRUE(fork->CopyPrivateData("Org1MSP", "mychannel", *disk.OpenIndex("private").value()));
+  base::Random random(1);
+  disk.Crash();
+  disk.Restart(simulation::Unsynced::kLost, random);
+  const auto store = disk.OpenIndex("private").value();
+  EXPECT_EQ(privatestore::ImportedSets(*store, "mychannel").Read(3).value().size(), 1U);
 }
 
 TEST_F(DevNetworkTest, PoliciesAndAclsAreThoseOfTheProjectsConfigtx) {

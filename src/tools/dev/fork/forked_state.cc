@@ -58,12 +58,13 @@ void AddDeliveredWrites(ByteView sets, base::IndexBatch& batch) {
   }
 }
 
-// Writes the batch, to which `added` bytes have come, once it is large.
-Result<void> WriteIfLarge(base::KeyValueIndex& index, base::IndexBatch& batch, std::size_t& bytes, std::size_t added) {
-  bytes += added;
-  if (bytes < kForkBatchBytes) return {};
-  bytes = 0;
-  return index.Write(std::exchange(batch, {}), /*sync=*/false);
+// Writes the batch if it is large, before the caller adds `more` bytes to it. So the last batch is never empty, and its
+// write can sync all of them.
+Result<void> MakeRoomInBatch(base::KeyValueIndex& index, base::IndexBatch& batch, std::size_t& bytes,
+                             std::size_t more) {
+  const bool is_large = bytes >= kForkBatchBytes;
+  bytes = is_large ? more : bytes + more;
+  return is_large ? index.Write(std::exchange(batch, {}), /*sync=*/false) : Result<void>();
 }
 
 }  // namespace
@@ -177,9 +178,10 @@ Result<ForkedState::PrivateKeysByCollection> ForkedState::ProvePrivateValues(con
       ++keys.lacking;
       return {};
     }
+    GRAPEVINE_TRY(MakeRoomInBatch(*values_, batch, bytes, write->size() + name_space.size()));
     const ByteView key = ledger::BytesField(*write, kKeyOfWrite);
     batch.Put(std::string(kProvedWrite).append(privatestore::PlaceKey(place)).append(key), *write);
-    return WriteIfLarge(*values_, batch, bytes, write->size() + name_space.size());
+    return {};
   };
   Result<void> done;
   if (info_.files.contains(std::string(committer::kHashedStatePair) + ".data"))
@@ -206,8 +208,8 @@ Result<void> ForkedState::CopyPrivateData(const std::string& organization, const
     const validation::CollectionTable& table = tables[place->chaincode];
     const auto terms = table.find(place->collection);
     if (terms == table.end() ? place->collection == implicit : terms->second.IsMember(organization)) {
+      copied = MakeRoomInBatch(store, batch, bytes, set.written().size());
       imported.Add(*place, set.written(), batch);
-      copied = WriteIfLarge(store, batch, bytes, set.written().size());
     }
     set.Clear();
   };
