@@ -38,16 +38,17 @@ class PackageJsonBuilder final : public nlohmann::json_sax<nlohmann::ordered_jso
 
   bool end_array() override { return Add(End().values); }
 
-  // A repeated name keeps its first position, and gets its last value.
+  // A repeated name gets the value and the position of its last occurrence that is not null, as FindMember needs them.
   bool end_object() override {
     Level level = End();
-    Json::object_t members;
-    members.reserve(level.names.size());  // The pointers in `known` stay valid.
-    std::map<base::ByteView, Json*> known;
+    std::map<base::ByteView, std::size_t> kept;  // positions by name
     for (std::size_t i = 0; i < level.names.size(); ++i) {
-      Json*& value = known[level.names[i]];
-      if (value == nullptr) value = &members.emplace_back(level.names[i], nullptr).second;
-      *value = std::move(level.values[i]);
+      if (!level.values[i].is_null() || !kept.contains(level.names[i])) kept[level.names[i]] = i;
+    }
+    Json::object_t members;
+    members.reserve(kept.size());  // Growing would copy the values.
+    for (std::size_t i = 0; i < level.names.size(); ++i) {
+      if (kept.at(level.names[i]) == i) members.emplace_back(level.names[i], std::move(level.values[i]));
     }
     return Add(std::move(members));
   }

@@ -90,6 +90,19 @@ TEST(Package, NamesOfMetadataAreReadInAnyCase) {
   EXPECT_EQ(package->metadata.label, "a_1");
 }
 
+// The label is part of the package id, so it must be the one that Fabric's peers find.
+TEST(Package, TheLastLabelThatIsNotNullCounts) {
+  const auto label = [](const std::string& members) {
+    const auto package =
+        ParsePackage(MakeArchive({{.name = "metadata.json", .content = R"({"type":"ccaas",)" + members + "}"},
+                                  {.name = "code.tar.gz", .content = MakeArchive({{.name = "file"}})}}));
+    return package ? package->metadata.label : package.error().message;
+  };
+  EXPECT_EQ(label(R"("label":"a","Label":"b","label":"c")"), "c");
+  EXPECT_EQ(label(R"("label":"a","label":null)"), "a");
+  EXPECT_EQ(label(R"("label":"a","Label":"b","label":null)"), "b");
+}
+
 TEST(Package, ADescriptionThatUnpacksToMegabytesIsRefused) {
   const std::string huge(5 << 20, ' ');
   EXPECT_THAT(ParsePackage(MakeArchive({{.name = "metadata.json", .content = huge}})).error().message,
