@@ -272,8 +272,8 @@ class Channel {
   std::unique_ptr<HeldPrivateBlocks> private_blocks_;          // null without private data or validation
   std::unique_ptr<committer::ChannelView> view_;
   std::unique_ptr<ChannelChaincodes> chaincodes_;
-  base::Handle view_growth_;
-  base::Handle view_closing_;  // closes the view while everything that its calls use is still there
+  base::Handle view_closing_;  // This closes the view while everything that its calls use is still there.
+  base::Handle view_growth_;   // This ends first, so that nothing opens the view again.
   std::unique_ptr<SnapshotQueue> snapshots_;
   std::unique_ptr<statetransfer::StateResponder> responder_;
   std::unique_ptr<BlockSupply> supply_;
