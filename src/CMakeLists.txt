@@ -58,7 +58,7 @@ if(PROJECT_IS_TOP_LEVEL)
   grapevine_component(admin DEPENDS client)
   grapevine_component(project DEPENDS client PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
   grapevine_component(dev DEPENDS admin project standalone)
-  grapevine_component(cli DEPENDS dev scenario LIBRARIES CLI11::CLI11 PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
+  grapevine_component(cli DEPENDS dev scenario LIBRARIES CLI11::CLI11 PRIVATE_LIBRARIES OpenSSL::Crypto ${GRAPEVINE_YAML})
   # The builder of development networks is two texts in the program.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/dev/builder.sh tools/dev/sources/node_build.cjs)
   file(READ tools/dev/builder.sh BUILDER_SCRIPT)

@@ -235,8 +235,22 @@ expect 1 'a private key in admin.id; pack it again' jar=../keys.tgz --yes
 expect 0 'dry run' jar=../keys.tgz --allow-key admin.id --dry-run
 echo '!/admin.id' > .grapevineignore
 expect 0 '"changes": \[\]' jar=. --dry-run --json
-printf '\x30\x77\x02\x01\x01\x04\x20%0114d' 0 > key.der
-printf '\x30\x82\x04\x00\x02\x01\x03\x30%064d\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x0a\x01\x02' 0 > admin.p12
-expect 1 'a private key in admin.p12, key.der; list' jar=. --yes
+openssl ecparam -genkey -name prime256v1 -outform DER -out curve.der
+openssl ecparam -genkey -name secp521r1 -noout -outform DER -out p521.der
+openssl pkcs8 -topk8 -in p521.der -inform DER -nocrypt -outform DER -out pkcs8.der
+openssl pkcs8 -topk8 -in p521.der -inform DER -passout pass:secret -outform DER -out encrypted.der
+openssl pkey -in p521.der -out ../key.pem
+openssl req -x509 -key p521.der -subj /CN=test -out certificate.pem
+export_store() { openssl pkcs12 -export -in certificate.pem -passout pass:secret "$@"; }
+export_store -inkey ../key.pem -out admin.p12
+export_store -inkey ../key.pem -keypbe NONE -out plain.p12
+printf '\xfe\xed\xfe\xed%064d\x2b\x06\x01\x04\x01\x2a\x02\x11\x01\x01' 0 > admin.jks
+printf '\xce\xce\xce\xce%064d\x2b\x06\x01\x04\x01\x2a\x02\x13\x01' 0 > admin.jceks
+# These files have no private key.
+openssl x509 -in certificate.pem -outform DER -out certificate.der
+openssl pkey -in p521.der -pubout -outform DER -out public.der
+export_store -nokeys -certpbe NONE -out trust.p12
+{ printf '\xce\xce\xce\xce' && cat certificate.der; } > trust.jceks
+expect 1 'key in admin.jceks, admin.jks, admin.p12, curve.der, encrypted.der, p521.der, pkcs8.der, plain.p12; list' jar=. --yes
 rm .grapevineignore && mkdir .grapevineignore
 expect 1 'the ignore file' jar=. --dry-run

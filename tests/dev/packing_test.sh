@@ -90,6 +90,33 @@ refuses 'names a registry'
 echo '!.npmrc' >>.grapevineignore
 packs .npmrc dist/data.json dist/old.js out/a.js package.json
 
+echo "A registry's settings are packed only if each token and password is a variable"
+enter logins && put pom.xml
+while read -r outcome file line; do
+  printf '%b\n' "$line" >"$file"
+  if [ "$outcome" = packed ]; then packs "$file" pom.xml; else packs pom.xml; fi
+  rm "$file"
+done <<'END'
+packed .npmrc //${HOST}/:_authToken=${npm_auth_token}
+packed .npmrc _password = "${PASSWORD?}" ; from the pipeline
+packed .npmrc registry=https://user:${PASSWORD}@registry.invalid/@company
+packed .npmrc registry=https://${TOKEN}@registry.invalid
+packed .yarnrc.yml npmAuthToken: ${TOKEN:-} # from the pipeline
+packed .yarnrc.yml npmScopes: {a: {npmAuthIdent: 'user:${PASSWORD}', npmAlwaysAuth: true}}
+packed .yarnrc "//registry.invalid/:_authToken" "${TOKEN}"
+secret .npmrc //${HOST}/:_authToken=secret
+secret .npmrc _authToken=secret # or ${TOKEN}
+secret .npmrc _password=${PREFIX}secret
+secret .npmrc registry=https://${USER}:secret@registry.invalid
+secret .npmrc registry=https://secret@${HOST}
+secret .npmrc registry=https://registry.invalid ; https://user:secret@registry.invalid
+secret .yarnrc.yml npmAuthToken: "${TOKEN:-secret}"
+secret .yarnrc.yml npmAuthToken: # or ${TOKEN}\n  secret
+secret .yarnrc.yml npmAuthIdent: ${USER}:secret
+secret .yarnrc.yml npmScopes: {a: {npmAuthToken: "${TOKEN}"}, b: {npmAuthToken: secret}}
+secret .yarnrc "//registry.invalid/:_authToken" "secret"
+END
+
 echo "Node.js: a workspace is copied with its libraries, and its linked packages are built there"
 enter workspace
 put package.json '{"workspaces": ["*"]}'

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/deploy/secrets.h"
 #include "dev/dev_files.h"
 #include "dev/sources/source_files.h"
 #include "encoding/decode.h"
@@ -22,23 +23,11 @@ namespace {
 constexpr std::size_t kMaxNamedFiles = 10;
 constexpr std::array kBuiltCodeEndings = {".js", ".cjs", ".mjs", ".map", ".d.ts", ".wasm", ".node", ".jar"};
 
-bool HasLoginInUrl(std::string_view line) {
-  const std::size_t scheme = line.find("://");
-  if (scheme == std::string_view::npos) return false;
-  line.remove_prefix(scheme + 3);
-  return line.substr(0, line.find_first_of("/ ")).contains('@');
-}
-
 bool IsSecretsFile(const fs::path& path) {
   const std::string name = path.filename();
-  if (name != ".npmrc" && name != ".yarnrc.yml")
+  if (name != ".npmrc" && name != ".yarnrc" && name != ".yarnrc.yml")
     return name == ".env" || name.starts_with(".env.") || name == ".envrc" || name == ".netrc";
-  const std::string text = encoding::DecodeText(ReadPlainFile(path, "the settings").value_or(""));
-  // npm ends a line at either character. A value such as ${NPM_TOKEN} only names a variable.
-  return std::ranges::any_of(project::SplitAt(text, "\r\n"), [](const std::string& line) {
-    return (line.contains("_auth") || line.contains("_password") || line.contains("npmAuth") || HasLoginInUrl(line)) &&
-           !line.contains("${");
-  });
+  return HasRegistryLogin(encoding::DecodeText(ReadPlainFile(path, "the settings").value_or("")));
 }
 
 }  // namespace

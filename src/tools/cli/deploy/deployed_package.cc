@@ -16,6 +16,7 @@
 #include "chaincode/package.h"
 #include "cli/deploy/chaincode_files.h"
 #include "cli/deploy/folder_package.h"
+#include "cli/deploy/secrets.h"
 #include "cli/temporary_folder.h"
 #include "client/printable.h"
 #include "client/source_files.h"
@@ -46,20 +47,6 @@ bool HasPemPrivateKey(std::string_view content) {
     }
   }
   return false;
-}
-
-// Recognises a key in DER, and a store in PKCS #12 or Java's format that has a key, by the beginning of its file.
-bool HasBinaryPrivateKey(std::string_view content) {
-  using namespace std::string_view_literals;
-  constexpr auto kJavaKey = "\x2b\x06\x01\x04\x01\x2a\x02\x11\x01\x01"sv;     // the id of its encryption
-  constexpr auto kKeyBag = "\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x0a\x01\x02"sv;  // the id of pkcs8ShroudedKeyBag
-  if (content.starts_with("\xfe\xed\xfe\xed")) return content.contains(kJavaKey);
-  if (content.size() < kMinKeyLine || content[0] != '\x30') return false;
-  const std::string_view body = content.substr(content[1] == '\x82' ? 4 : content[1] == '\x81' ? 3 : 2);
-  if (body.starts_with("\x02\x01\x03\x30"sv)) return content.contains(kKeyBag);
-  // These are the versions and first fields of PKCS #8, of PKCS #1, and of SEC 1 for P-256 and P-384.
-  return (body.starts_with("\x02\x01\x00\x30"sv) && body[5] == '\x06') || body.starts_with("\x02\x01\x00\x02\x82"sv) ||
-         body.starts_with("\x02\x01\x01\x04\x20"sv) || body.starts_with("\x02\x01\x01\x04\x30"sv);
 }
 
 base::Result<bool> EntryHasPrivateKey(const chaincode::ReadContent& read) {
