@@ -25,6 +25,7 @@
 #include "config/check.h"
 #include "database/storage_memory.h"
 #include "database/storage_trimmer.h"
+#include "datafolder/data_folder_check.h"
 #include "datafolder/disk_space.h"
 #include "datafolder/folder_rights.h"
 #include "datafolder/takeover/linked_blocks.h"
@@ -170,7 +171,7 @@ class NodeProcess {
     GRAPEVINE_TRY(LeaveRoot());
     AnswerProbes(/*may_use_token=*/false);
     claim_ = datafolder::ClaimDataFolder(configuration_.data_folder, log_);
-    if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
+    if (UsesToken(configuration_)) GRAPEVINE_TRY(PrepareToken());
     config::ConfigFindings findings = std::move(loaded.reading.findings);
     std::ranges::move(config::Advise(configuration_), std::back_inserter(findings));
     std::ranges::move(CheckPeer(), std::back_inserter(findings));
@@ -182,6 +183,18 @@ class NodeProcess {
     if (!config::HasError(findings)) return {};
     return Fail(ErrorCode::kInvalid,
                 "the configuration '{}' has errors, listed above: `grapevine node check` lists all", loaded.path);
+  }
+
+  // A refused PIN is noted in the data folder. Without that note, each restart would use one of the token's attempts.
+  Result<void> PrepareToken() {
+    const std::string& folder = configuration_.data_folder;
+    if (const auto obstacle = datafolder::CheckDataFolder(folder).obstacle) {
+      return Fail(ErrorCode::kInvalid, "peer.fileSystemPath '{}': {}; {}", folder, obstacle->rule, obstacle->remedy);
+    }
+    if (const auto made = file_system_.MakeFolder(folder); !made)
+      return base::Wrap(made.error(), "peer.fileSystemPath");
+    token_ = runtime::Token::Of(configuration_);
+    return {};
   }
 
   void LogResources() const {

@@ -31,9 +31,13 @@ void PinGuard::NoteRefusal(std::string_view token) {
 
 void PinGuard::NoteSuccess() { unlink(file_.c_str()); }
 
-std::string PinGuard::DescribeRemedy() const {
+std::string PinGuard::DescribeRefusal() const {
   const std::string remedy = "correct peer.BCCSP.PKCS11.Pin and start again";
-  return unwritten_mark_.empty() ? remedy + ", or remove '" + file_ + "' to have this PIN tried once more" : remedy;
+  if (!unwritten_mark_.empty()) {
+    return "that cannot be noted in the data folder, so each run tries it again, which may lock the token; " + remedy;
+  }
+  return "it is not tried again lest the token lock; " + remedy + ", or remove '" + file_ +
+         "' to have this PIN tried once more";
 }
 
 }  // namespace grapevine::runtime

@@ -18,8 +18,8 @@ class PinGuard {
   bool WasRefusedBy(std::string_view token) const;
   void NoteRefusal(std::string_view token);
   void NoteSuccess();
-  // Tells the operator how to have the same PIN tried once more.
-  std::string DescribeRemedy() const;
+  // Tells the operator whether the refused PIN will be tried again, and what to do.
+  std::string DescribeRefusal() const;
 
  private:
   std::string MarkOf(std::string_view token) const;

@@ -114,8 +114,7 @@ Result<void> Pkcs11Login::LogIn(const Slot& slot, const std::string& pin, PinGua
   const CK_FLAGS flags = slot.token.flags;
   const std::string token = WithoutPadding(slot.token.serialNumber) + label_;
   const auto refused = [&] {
-    return Fail(ErrorCode::kDenied, "token '{}' has refused the PIN, which is not tried again lest it lock; {}", label_,
-                guard.DescribeRemedy());
+    return Fail(ErrorCode::kDenied, "token '{}' has refused the PIN; {}", label_, guard.DescribeRefusal());
   };
   if (pin.empty() && (flags & CKF_LOGIN_REQUIRED) == 0) return {};
   if (pin.empty() && (flags & CKF_PROTECTED_AUTHENTICATION_PATH) == 0) {
