@@ -42,7 +42,7 @@ Result<std::string> ReadJoinedName(const base::Bytes& serialized, const std::str
   if (number == 0 || organizations.contains(organization)) return name;
   return Fail(ErrorCode::kInvalid,
               "the organisation '{}' (peer.localMspId) is not in channel '{}' as block {} has it: its organisations "
-              "are {}; if it was added later, join by the newest configuration block (peer channel fetch config)",
+              "are {}; if it was added later, join by the genesis block (peer channel fetch oldest)",
               organization, name, number, fmt::join(organizations | std::views::keys, ", "));
 }
 

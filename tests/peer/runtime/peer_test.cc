@@ -233,7 +233,7 @@ TEST_F(PeerTest, JoinsByAGenesisBlockThatDoesNotKnowItsOrganisation) {
   ASSERT_FALSE(joined) << "a later block knows who was added";
   EXPECT_THAT(joined.error().message, HasSubstr("'Org3MSP' (peer.localMspId) is not in channel 'mychannel'"));
   EXPECT_THAT(joined.error().message, HasSubstr("Org1MSP, Org2MSP"));
-  EXPECT_THAT(joined.error().message, HasSubstr("join by the newest configuration block"));
+  EXPECT_THAT(joined.error().message, HasSubstr("join by the genesis block"));
 }
 
 TEST_F(PeerTest, SaysThatTheChannelDoesNotKnowItsCertificateAuthority) {

@@ -55,7 +55,7 @@ class NoBlocksTest : public ValidatingPeer {
 
 TEST_F(NoBlocksTest, EachSituationHasItsRemedy) {
   EXPECT_THAT(Join({.pulls = true, .has_orderer = false}),
-              HasSubstr("names no orderer; leave the channel and join it by the newest configuration block"));
+              HasSubstr("names no orderer; declare its orderers in grapevine.channels"));
   EXPECT_THAT(Join({.pulls = true, .is_member = false}),
               AllOf(HasSubstr("Org1MSP is not in the channel"), HasSubstr("have the organisation added")));
   EXPECT_THAT(Join({.is_member = false}),

@@ -198,8 +198,8 @@ std::string BlockSupply::FindObstacle(bool is_supplied) const {
                                              context_.setup.configuration.join.sequence);
   if (deliver_ != nullptr) {
     if (context_.FindBlockSources().empty()) {
-      return "the channel's configuration names no orderer; leave the channel and join it by the newest configuration "
-             "block (peer channel fetch config)";
+      return "the channel's configuration names no orderer; declare its orderers in grapevine.channels, and restart "
+             "the peer";
     }
     if (is_member && is_refused()) {
       return "every orderer refuses this peer with FORBIDDEN; check whether the channel is in maintenance, whether "
