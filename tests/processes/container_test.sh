@@ -22,10 +22,12 @@ debian=$(images from scratch)
 folder=$(images mount "$debian")
 cp -a "$system/." "$folder"
 apt-config dump Acquire > "$folder/etc/apt/apt.conf.d/host"
+echo 'path-exclude /usr/share/doc/*' > "$folder/etc/dpkg/dpkg.cfg.d/docker"  # as in the slim image
 quietly images commit --rm "$debian" docker.io/library/debian:13
 images tag docker.io/library/debian:13 docker.io/library/debian:13-slim
 quietly images bud --isolation chroot --pull-never -t grapevine -f "$source/packaging/Containerfile" "$source"
 image=$(images mount "$(images from --pull-never grapevine)")
+quietly ls "$image"/usr/share/doc/grapevine/{sbom.cdx.json,docs/README.md}
 run() { systemd-nspawn --quiet --pipe --register=no --keep-unit --private-network --as-pid2 -D "$image" "$@" < /dev/null; }
 
 # A network, and the node's files as Kubernetes lays them: names, links to a folder, a folder whose name changes.
