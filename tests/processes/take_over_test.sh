@@ -80,8 +80,17 @@ if "$grapevine" node prepare > "$work/log" 2>&1; then fail "a preparation succee
 grep -q '^mychannel: .*approved another package' "$work/log" || fail "the preparation does not name the package"
 CORE_GRAPEVINE_CHANNELS='[{name: second, block: second.block}]' "$grapevine" node prepare > "$work/log" 2>&1 ||
   fail "a preparation fails for a package that a declared channel may use"
+grep -q '^only if no warning above applies' "$work/log" || fail "the next step ignores the warning"
 unset CORE_GRAPEVINE_CHAINCODES
 mv -T "$work/packages" "$data/lifecycle/chaincodes"
+
+# --- Private values that the Fabric peer lacks are no reason to stay with it.
+
+cp -r "$source/tests/data/fabric-folder" "$work/lacking"
+: > "$work/lacking/ledgersData/pvtdataStore/000002.log"
+CORE_PEER_FILESYSTEMPATH=$work/lacking "$grapevine" node prepare > "$work/log" 2>&1 || fail "a preparation fails for a missing value"
+grep -q '^missing private values do not prevent the switch' "$work/log" || fail "the preparation does not allow the switch"
+grep -q '^stop the Fabric peer' "$work/log" || fail "the next step depends on the missing values"
 
 # --- A sidecar prepares it, and does not keep the node from starting.
 

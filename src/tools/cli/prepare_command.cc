@@ -52,6 +52,7 @@ class PrepareProcess {
   struct Round {
     std::vector<datafolder::PreparedChannel> channels;
     std::vector<node::UnmetNeed> unmet;
+    std::size_t obstacles = 0;  // This counts the unmet needs other than missing private values.
   };
   using Outcome = base::Result<Round>;
 
@@ -82,7 +83,10 @@ class PrepareProcess {
       is_complete = is_complete && needs.contains(declared.name);
     }
     const node::PeerAbilities abilities = runtime::ReadPeerAbilities(files_, configuration_, options_.from);
-    return Round{std::move(channels), node::FindUnmetNeeds(needs, abilities, is_complete)};
+    Round round{std::move(channels), node::FindUnmetNeeds(needs, abilities, is_complete)};
+    for (auto& [channel, one] : needs) one.incomplete.clear();
+    round.obstacles = node::FindUnmetNeeds(needs, abilities, is_complete).size();
+    return round;
   }
 
   Outcome GiveWay() const {
@@ -117,11 +121,7 @@ class PrepareProcess {
     if (!outcome && stop_.stop_requested() && !is_signalled_) outcome = GiveWay();
     const base::Result<void> result = outcome ? Show(*outcome) : std::unexpected(outcome.error());
     if (!follows_) result_ = result;
-    if (!follows_ && result) {
-      out_ << fmt::format("{}stop the Fabric peer, and run {}`grapevine node start`\n",
-                          outcome->unmet.empty() ? "" : "only if no warning above applies to this peer: ",
-                          options_.to.starts_with(options_.from + "/") ? "" : "`grapevine node import` and ");
-    }
+    if (!follows_ && result) ShowNextStep(*outcome);
     if (!follows_ || is_signalled_) return loop_.Stop();
     ShowIfNew("", outcome ? "" : outcome.error().message);
     timer_ = loop_.After(result || !outcome ? kRoundPause : kPauseAfterFailure, [this] { StartRound(); });
@@ -146,6 +146,15 @@ class PrepareProcess {
       }
     }
     return result;
+  }
+
+  void ShowNextStep(const Round& round) {
+    const bool lacks_values = round.unmet.size() > round.obstacles;
+    if (lacks_values) out_ << "missing private values do not prevent the switch\n";
+    if (round.obstacles > 0)
+      out_ << fmt::format("only if no {}warning above applies to this peer: ", lacks_values ? "other " : "");
+    out_ << fmt::format("stop the Fabric peer, and run {}`grapevine node start`\n",
+                        options_.to.starts_with(options_.from + "/") ? "" : "`grapevine node import` and ");
   }
 
   void ShowIfNew(const std::string& subject, const std::string& line) {
