@@ -42,8 +42,13 @@ test('the status and the standard output are those of the command', () => {
 test('a network is stopped while it waits for a build', async (t) => {
   const [source, folder] = [newFolder(), newFolder()];
   fs.writeFileSync(`${source}/package.json`, JSON.stringify({ scripts: { build: 'echo endless && tail -f /dev/null' } }));
-  const network = new Network(t, ['--orgs', '1', '--folder', folder, '--chaincode', `slow=${source}`]);
+  const network = new Network(t, ['--orgs', '1', '--folder', folder, '--chaincode', `slow=${source}`], { cwd: source });
   await network.says(/endless/);
+  for (const command of ['state list slow', 'node status', 'peers']) {
+    assertFails(grapevine(command.split(' '), { cwd: source }), /is still starting/);
+  }
+  fs.writeFileSync(`${source}/core.yaml`, 'peer: {address: "peer.invalid:7051"}\n');
+  assertFails(grapevine(['chaincode', 'query', 'slow', 'Get'], { cwd: source }), /is still starting/);
   assertFails(grapevine(['dev', 'env', '--folder', folder]), /is still starting/);
   assert.match(succeed(['dev', 'stop', '--folder', folder]), /Stopped/);
   assert.equal((await network.closed)[0], 0);

@@ -229,7 +229,10 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   if (chosen.profile.address.ends_with('/')) chosen.profile.address.pop_back();
   if (arguments.config.empty()) {
     const auto network = FindRunningNetwork(arguments.folder);
-    const bool is_unclear = !network && network.error().code == ErrorCode::kInvalid && chosen.profile.address.empty();
+    // A project's network goes before a core.yaml while it starts, too.
+    const auto own = FindRunningNetwork(arguments.folder, NetworkStage::kStartingOrReady);
+    const bool is_unclear = !network && chosen.profile.address.empty() &&
+                            (network.error().code == ErrorCode::kInvalid || (own && !own->is_foreign));
     if (!network && (names_network || is_unclear)) return std::unexpected(network.error());
     if (network) {
       const std::string preset = FindPresetOrganization(*network, environment);

@@ -70,7 +70,10 @@ Result<ChosenPeer> ChoosePeer(const NodeTarget& target) {
                             runtime::ReadVariable(environment, "CORE_PEER_FILESYSTEMPATH").empty();
   if (target.config.empty() && (names_network || has_variable || !is_meant)) {
     const auto network = FindRunningNetwork(target.folder);
-    if (!network && (names_network || (!is_meant && (has_variable || network.error().code == ErrorCode::kInvalid)))) {
+    const bool is_starting = !network && runtime::ReadVariable(environment, "CORE_PEER_ADDRESS").empty() &&
+                             FindRunningNetwork(target.folder, NetworkStage::kStartingOrReady);
+    const bool is_unclear = !network && network.error().code == ErrorCode::kInvalid;
+    if (!network && (names_network || (!is_meant && (has_variable || is_starting || is_unclear)))) {
       return std::unexpected(network.error());
     }
     if (network) {
