@@ -66,7 +66,7 @@ expect 2 'Not approved yet by Org2MSP, Org3MSP' store=one.tgz --policy "store=OR
 printed=$(grep -e '--org Org2MSP' <<< "$said")
 expect 2 'steps +none' store=one.tgz --policy "OR('Org1MSP.peer', 'Org2MSP.peer')"
 expect 1 'another definition by Org1MSP \(the policy changes' store=one.tgz --org Org2 --policy "OR('Org2MSP.peer')"
-expect 1 'add --adopt [0-9a-f]{32}.*adopts the pending definition of Org1MSP' store=one.tgz --org Org2 --yes
+expect 1 'add --adopt [0-9a-f]{32}.*adopts the pending definition of Org1MSP.*the policy is OR' store=one.tgz --org Org2 --yes
 said=$(grapevine chaincode status store --org Org2)
 [[ $said =~ pending\ +version\ 1.0,\ sequence\ 1.*Org1MSP\ with\ (one:[0-9a-f]+).*(--adopt\ [0-9a-f]+) && $printed = *"${BASH_REMATCH[2]} "* ]] || fail "$said"
 first_package=${BASH_REMATCH[1]} digest=${BASH_REMATCH[2]#* }
@@ -96,6 +96,9 @@ echo "A peer that the upgrade has left behind says so"
 grep -m1 "'store' is no longer executed here" <(exec tail -n +1 -F --pid=$$ grapevine-dev/logs/peer0.org3.test.log)
 said=$(grapevine node status --org Org3) || true
 [[ $said = *"'store' is no longer executed, because the organisation has not approved sequence 2"* ]] || fail "$said"
+said=$(grapevine chaincode status store --org Org3)
+[[ $said = *'grapevine chaincode deploy store=SOURCE -c mychannel --sequence 2'* ]] || fail "$said"
+expect 0 'steps +install at [^,]*, approve.Nothing was done' store=two.tgz -c mychannel --sequence 2 --org Org3 --dry-run
 expect 0 'Approved sequence 2.*The chaincode answers' store=two.tgz --org Org3
 
 echo "Three organisations that deploy new code at once end with one sequence"
@@ -111,10 +114,10 @@ for command in "${commands[@]}"; do wait "$command" || fail "$(cat Org?.log)"; d
 echo "A chaincode that cannot be launched is an error, and an installed package is the way back"
 mkdir dead && (cd dead && printf '%s\n' /bin/false "$PWD" > location && pack dead grapevine-dev location)
 expect 2 'Approved sequence 4' store=dead/dead.tgz
-expect 1 'sequence 4 of store is committed, but does not answer.*could not launch.*here that is store=three:' store=dead/dead.tgz --org Org2
+expect 1 'sequence 4 of store is committed, but does not answer.*could not launch.*here that is store=three:[0-9a-f]+ --version 1.0' store=dead/dead.tgz --org Org2
 expect 1 'steps +none.*does not answer' store=dead/dead.tgz --org Org2
 expect 0 'is deployed' store=dead/dead.tgz --org Org2 --skip-query
-[[ $(grapevine chaincode status store --org Org2) = *"earlier"*"sequence 1"*"deploy store=$first_package"* ]] || fail "no earlier definition"
+[[ $(grapevine chaincode status store --org Org2) = *"earlier"*"sequence 1"*"deploy store=$first_package --version 1.0"* ]] || fail "no earlier definition"
 expect 0 'Approved sequence 4' store=dead/dead.tgz --org Org3 --skip-query
 expect 2 'Approved sequence 5' "store=$first_package" --org Org2
 expect 0 'collections +prices.*Committed sequence 5.*The chaincode answers' "store=$first_package" --org Org3

@@ -47,13 +47,15 @@ std::string FindMissingStep(const json& chaincode, const std::string& channel, c
         is_administrator && !chaincode.value("installed", false) ? "install its package, " : "",
         "approve it with " + command("approveformyorg", committed));
   }
+  const std::string deploy = fmt::format("`grapevine chaincode deploy {}=SOURCE -c {} --sequence {}`",
+                                         chaincode.value("name", ""), channel, committed.value("sequence", 1));
   if (!committed["approvals"].value(own, false)) {
-    return fmt::format("{} has not approved the committed definition: {}", own, command("approveformyorg", committed));
+    return fmt::format("{} has not approved the committed definition: its administrator runs {}", own, deploy);
   }
   if (chaincode.contains("failure")) return chaincode["failure"];
   if (!is_administrator || chaincode.value("running", false)) return {};
   if (approved.value("packageId", "").empty()) {
-    return "the approval names no package: approve again with --package-id, " + command("approveformyorg", committed);
+    return "the approval names no package: approve again with " + deploy;
   }
   if (chaincode.value("installed", false)) return {};
   return fmt::format("the package {} is not installed here: `peer lifecycle chaincode install FILE`",
@@ -113,7 +115,8 @@ void PrintOtherDefinitions(const json& chaincode, std::ostream& out) {
     PrintStatusRow(out, "",
                    package_id.empty()
                        ? "approved with no package"
-                       : fmt::format("to go back, deploy {}={}", chaincode.value("name", ""), package_id));
+                       : fmt::format("to go back, deploy {}={} --version {}", chaincode.value("name", ""), package_id,
+                                     earlier.value("version", "")));
   }
 }
 

@@ -242,8 +242,9 @@ TEST_F(DeploymentPlanTest, APendingDefinitionIsOfferedAndOnlyItsDigestAdoptsIt) 
   EXPECT_EQ(Deploy("A", WithPolicy(Code("code"), "OR('A.peer')")), "approve 1");
   approvals_[{"A", 1}].terms.set_validation_plugin("own");
   const DeploymentWish adopting = Adopting("A", 1, Code("code"));
-  EXPECT_THAT(Plan("B", Code("code"))->changes, ElementsAre("this adopts the pending definition of A",
-                                                            HasSubstr("to OR('A.peer')"), HasSubstr("escc and own")));
+  EXPECT_THAT(Plan("B", Code("code"))->changes,
+              ElementsAre("this adopts the pending definition of A", "the policy is OR('A.peer')",
+                          "the plugins are escc and own"));
   EXPECT_THAT(Deploy("B", Code("code")), HasSubstr("add --adopt " + adopting.digest));
   EXPECT_THAT(Deploy("B", WithPolicy(Code("code"), "OR('B.peer')")),
               HasSubstr("another definition by A (the policy changes from OR('B.peer') to OR('A.peer')"));
@@ -258,6 +259,7 @@ TEST_F(DeploymentPlanTest, ADigestAdoptsNothingOnceItsApprovalIsReplaced) {
   DeployAtAll(Code("old"));
   EXPECT_EQ(Deploy("A", WithPolicy(Code("old"), "OR('A.peer', 'B.peer')")), "approve 2");
   const DeploymentWish adopting = Adopting("A", 2, Code("old"));
+  EXPECT_THAT(Plan("B", adopting)->changes, ElementsAre(HasSubstr("the policy changes from /Channel/")));
   EXPECT_EQ(Deploy("B", Code("old")), "");
   EXPECT_THAT(Plan("B", Code("old"))->notes, ElementsAre(HasSubstr("--adopt " + adopting.digest)));
   EXPECT_EQ(Deploy("A", WithPolicy(Code("old"), "OR('A.peer')")), "approve 2");

@@ -216,7 +216,7 @@ struct DeploySession {
   }
 
   // Fails unless the committed chaincode answers at each peer, or has a reason not to, which becomes a note.
-  Result<void> CheckAnswers(const DeploymentWish& wish, const std::string& earlier_package,
+  Result<void> CheckAnswers(const DeploymentWish& wish, const std::optional<LifecycleClient::Approved>& earlier,
                             DeploymentPlan& plan) const {
     using enum ProbeOutcome::Kind;
     const ProbeOutcome outcome = deployment.Probe(wish);
@@ -234,9 +234,10 @@ struct DeploySession {
     }
     std::string advice =
         fmt::format("The peer's log may tell more. The query was {}; --skip-query omits it.", kProbedFunction);
-    if (outcome.kind == kFails && !earlier_package.empty() && earlier_package != wish.package_id) {
-      advice += fmt::format("\nTo go back, each organisation deploys its earlier package; here that is {}={}",
-                            wish.name, earlier_package);
+    if (outcome.kind == kFails && earlier && earlier->package_id != wish.package_id) {
+      advice +=
+          fmt::format("\nTo go back, each organisation deploys its earlier package; here that is {}={} --version {}",
+                      wish.name, earlier->package_id, earlier->terms.version());
     }
     return Fail(ErrorCode::kUnavailable, "sequence {} of {} is committed, but does not answer at {}\n{}",
                 plan.terms.sequence(), wish.name, outcome.reason, advice);
@@ -248,7 +249,7 @@ struct DeploySession {
     Result<void> done = Confirm(plan);
     if (done && plan.approves && !options.skips_trial_start) done = TryToStart(package, msp_id(), waiter, say);
     if (!done) return std::unexpected(done.error());
-    const std::string earlier_package = deployment.running_package();
+    const auto earlier = deployment.running_approval();
     wish = PinWish(std::move(wish), plan.terms);
     // The plan has shown every definition that differs, and the administrator has chosen this one.
     if (!plan.differing.empty()) wish.ignores_other_approvals = true;
@@ -257,7 +258,7 @@ struct DeploySession {
       PrintMissing(*left);
       left = deployment.Run(wish, package, /*waits=*/true);
     }
-    if (left && left->is_committed && !options.skips_query) done = CheckAnswers(wish, earlier_package, *left);
+    if (left && left->is_committed && !options.skips_query) done = CheckAnswers(wish, earlier, *left);
     return done ? left : std::unexpected(done.error());
   }
 

@@ -60,8 +60,10 @@ class Deployment {
   // Its reason begins with the peer's address.
   ProbeOutcome Probe(const DeploymentWish& wish);
 
-  // Returns the package that the organisation runs, as of the last plan, or an empty text.
-  std::string running_package() const { return RunsCommitted(facts_) ? facts_.own_committed->package_id : ""; }
+  // Returns the approval of the package that the organisation runs, as of the last plan.
+  std::optional<LifecycleClient::Approved> running_approval() const {
+    return RunsCommitted(facts_) ? facts_.own_committed : std::nullopt;
+  }
   const std::string& channel() const { return channel_; }
   const std::vector<DeploymentStep>& steps_taken() const { return steps_; }
 

@@ -169,6 +169,20 @@ std::vector<std::string> DescribeTermChanges(const ChaincodeTerms& from, const C
   return changes;
 }
 
+// Returns a line for each part of a first definition that is not as in `usual`. No earlier value exists to change.
+std::vector<std::string> DescribeFirstTerms(const ChaincodeTerms& usual, const ChaincodeTerms& terms) {
+  std::vector<std::string> lines = DescribeCollectionChanges(usual, terms);
+  if (usual.version() != terms.version()) lines.push_back("the version is " + terms.version());
+  if (usual.validation_parameter() != terms.validation_parameter())
+    lines.push_back("the policy is " + ApplicationPolicyText(terms.validation_parameter()));
+  if (usual.init_required() != terms.init_required())
+    lines.emplace_back(terms.init_required() ? "Init is required" : "Init is not required");
+  if (usual.endorsement_plugin() != terms.endorsement_plugin() ||
+      usual.validation_plugin() != terms.validation_plugin())
+    lines.push_back(fmt::format("the plugins are {} and {}", terms.endorsement_plugin(), terms.validation_plugin()));
+  return lines;
+}
+
 // Returns the parts of a definition that a peer has reported, in the words of the command's options.
 std::string NameMismatches(const std::vector<std::string>& parts) {
   const std::map<std::string, std::string> names = {{"EndorsementInfo", "version, --init-required or plugin"},
@@ -369,7 +383,9 @@ void ListChanges(const DeploymentWish& wish, const LifecycleFacts& facts, Deploy
     before.clear_collections();
   }
   const std::string file = wish.terms ? "" : wish.collections_file;
-  plan.changes = DescribeTermChanges(before, plan.terms, file, /*names_version=*/wish.terms.has_value());
+  plan.changes = !facts.committed && wish.terms
+                     ? DescribeFirstTerms(before, plan.terms)
+                     : DescribeTermChanges(before, plan.terms, file, /*names_version=*/wish.terms.has_value());
   if (facts.own_next) {
     for (const std::string& change :
          DescribeTermChanges(facts.own_next->terms, plan.terms, file, /*names_version=*/!wish.version))
