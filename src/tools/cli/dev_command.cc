@@ -148,8 +148,9 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
                  "temporary one)")
       ->type_name("FOLDER");
   dev.add_flag("--fresh", options.wishes.is_fresh, "Begin a new chain in the folder; keys and saved states stay");
-  dev.add_option("--port", options.wishes.first_port,
-                 "Take ports from this one on; 0: any that are free (default: 7050, 7051, 9051, ...)")
+  dev.add_option(
+         "--port", options.wishes.first_port,
+         "Take ports from this one on, but free ones for CAs; 0: any that are free (default: 7050, 7051, 9051, ...)")
       ->type_name("FIRST");
   dev.add_option("--listen", options.wishes.listen_address, "Listen here; in a container 0.0.0.0 (default: 127.0.0.1)")
       ->type_name("ADDRESS");

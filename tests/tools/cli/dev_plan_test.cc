@@ -318,6 +318,7 @@ TEST_F(DevPlanTest, AnIdentityThatWasEnrolledIntoAUsersFolderKeepsItsCertificate
 TEST_F(DevPlanTest, TheCasOfAMovedNetworkKeepTheirPorts) {
   DevPlan moved = TestNetworkPlan({"A"}, {"c"});
   ASSERT_TRUE(AssignPorts(20000, moved));
+  EXPECT_EQ(moved.organizations[0].ca->port, 0);  // The following ports may be another network's.
   moved.organizations[0].ca->port = 30000;
   DevPlan plan = TestNetworkPlan({"A"}, {"c"});
   KeepPorts(moved, true, plan);
