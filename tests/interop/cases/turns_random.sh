@@ -52,9 +52,12 @@ private_call() {
 }
 
 write_random_key() {
-  local collections=(own own brief) collection
+  local collections=(own own brief) collection reached
   collection=${collections[RANDOM % 3]}
-  private_call putpvt "$collection" "$1" && echo $(($(height $RANDOM_PEER) - 1)) > "$WORK/keys/$collection.$1"
+  private_call putpvt "$collection" "$1" || return
+  # A peer that is killed after the commit tells no height, and then the key's expiry is unknown.
+  reached=$(height $RANDOM_PEER)
+  [[ $collection == own || $reached -gt 0 ]] && echo $((reached - 1)) > "$WORK/keys/$collection.$1"
 }
 
 purge_random_key() {
