@@ -17,8 +17,6 @@ constexpr base::Duration kPostponedCancelInterval = 100ms;
 // The third copy is for Fabric, whose clean-up of an old stream can end the new one. More copies of a message that ends
 // each stream would make its receiver dead (R7).
 constexpr std::ptrdiff_t kMaxCopiesForPeer = 3;
-// TCP has ended a stream to a lost machine within this time. An earlier check would only dial dead members more often.
-constexpr base::Duration kQuietBeforeCheck = 40s;
 
 base::Error StoppedError() { return {base::ErrorCode::kCancelled, "the communication layer has stopped"}; }
 
@@ -233,9 +231,9 @@ base::Handle Comm::CheckSilentStreams(std::function<std::optional<wire::Envelope
   return base::Handle(lifetime_.Guard([this] { question_for_ = nullptr; }));
 }
 
-void Comm::CheckStreams(const wire::PkiId& pki_id) {
-  ForEachStreamOf(pki_id, [now = environment_.executor.Now()](PeerStream& stream) {
-    if (now - stream.last_heard() >= kQuietBeforeCheck) stream.CheckAfter(base::Silence::kLimit + stream.round_trip());
+void Comm::CheckStreams(const wire::PkiId& pki_id, base::Duration quiet) {
+  ForEachStreamOf(pki_id, [quiet, now = environment_.executor.Now()](PeerStream& stream) {
+    if (now - stream.last_heard() >= quiet) stream.CheckAfter(base::Silence::kLimit + stream.round_trip());
   });
 }
 

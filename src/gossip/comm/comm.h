@@ -100,8 +100,8 @@ class Comm : private PeerLinkHost {
   // While the handle lives, a stream that may lead nowhere is checked (docs/protocol/connections.md#silent-streams).
   // `question_for` returns a message that the peer must answer, if there is one. The rules of `endpoint_of` apply.
   base::Handle CheckSilentStreams(std::function<std::optional<wire::Envelope>(const wire::PkiId&)> question_for);
-  // Begins such a check of the peer's streams that have long been quiet. A check that goes on is not begun again.
-  void CheckStreams(const wire::PkiId& pki_id);
+  // Begins such a check of the peer's streams that have been quiet for that long.
+  void CheckStreams(const wire::PkiId& pki_id, base::Duration quiet);
 
   // Closes all streams of the peer, cancels a dial in progress, and drops the peer's queued messages.
   void CloseConn(const wire::PkiId& pki_id);

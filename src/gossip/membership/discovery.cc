@@ -22,6 +22,9 @@ constexpr int kFreshIntervals = 2;
 // the tree they arrive one by one from their authors, and wait there to be batched.
 constexpr std::uint64_t kIntervalsPerTree = 12;
 
+// TCP has ended a stream to a lost machine within this time. An earlier check would only dial dead members more often.
+constexpr base::Duration kQuietBeforeCheck = 40s;
+
 base::Environment Named(base::Environment environment) {
   environment.log = environment.log.Named("discovery");
   return environment;
@@ -165,12 +168,8 @@ void Discovery::SendHeartbeat() {
     requester_.Ask(due, Requester::News::kYoung, watch_->needs_fresh_answers() ? kUrgentNonce : kRoutineNonce);
     // If an overdue member's stream leads nowhere, the next request must take a new one.
     for (const spreading::Peer& peer : due) {
-      if (watch_->IsOverdue(*roster_.table().Find(peer.pki_id), now)) parts_.comm.CheckStreams(peer.pki_id);
-    }
-    // A foreign member is never overdue while its siblings relay its alive messages, and a firewall may keep it from
-    // replacing a lost stream itself.
-    for (const spreading::Peer& peer : Alive()) {
-      if (peer.organization != self_.organization) parts_.comm.CheckStreams(peer.pki_id);
+      if (watch_->IsOverdue(*roster_.table().Find(peer.pki_id), now))
+        parts_.comm.CheckStreams(peer.pki_id, kQuietBeforeCheck);
     }
   }));
 }

@@ -41,6 +41,11 @@ Roster::Roster(const base::Environment& environment, comm::Comm& comm, const Mem
       unchanged_since_(environment.executor.Now()) {}
 
 MemberTable::Change Roster::See(const Sighting& sighting) {
+  // A member that has restarted on another machine has reset no stream, and a firewall may keep it from opening one.
+  if (const MemberRecord* const known = table_.Find(sighting.alive.membership.pki_id);
+      known != nullptr && known->timestamp.incarnation != sighting.alive.timestamp.incarnation) {
+    comm_.CheckStreams(known->peer.pki_id, base::Duration::zero());
+  }
   const MemberTable::Change change = table_.See(sighting, environment_.executor.Now());
   if (change == MemberTable::Change::kRefreshed) return change;
   const MemberRecord& member = *table_.Find(sighting.alive.membership.pki_id);

@@ -88,10 +88,10 @@ TEST_F(SilentStreamsTest, APushIsRepeatedOnTheNewStreamOfAPeerThatHasMoved) {
 TEST_F(SilentStreamsTest, AnOverdueMembersStreamIsCheckedOnlyOnceTcpWouldHaveEndedIt) {
   PlayedStream& stream = ConnectToPlayed();
   RunFor(25s);
-  node_.comm->CheckStreams(played_.pki_id());
+  node_.comm->CheckStreams(played_.pki_id(), 40s);
   RunFor(11s);
   EXPECT_EQ(stream.Texts(), (std::vector<std::string>{"hello"}));
-  node_.comm->CheckStreams(played_.pki_id());
+  node_.comm->CheckStreams(played_.pki_id(), 40s);
   RunFor(5s);
   EXPECT_EQ(stream.Texts(), (std::vector<std::string>{"hello", "question"}));
   EXPECT_EQ(Closed(), 1U);

@@ -80,6 +80,15 @@ TEST(Comeback, APeerThatCannotBeDialledReplacesItsStreamToAMovedMember) {
   ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
 }
 
+TEST(Comeback, ASiblingThatCannotBeDialledReplacesItsStreamToAMovedMember) {
+  const auto scenario = ReadScenario(
+      "strict: true\norganizations: {org1: 4}\nblocks: 1\nduration: 4m\nexpect: {unprovokedDeaths: 0}\n"
+      "links: [{from: [peer0.org1, peer1.org1, peer2.org1], to: peer3.org1, connects: no}]\n"
+      "events: [{at: 5s, move: peer1.org1, for: 700ms}]",
+      "");
+  ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
+}
+
 // The fault comes when the peers have been running for 15 s, and no longer wait for their first receivers.
 TEST(Comeback, NoPrivateWriteFailsAfterTheProxyOfTwoSiblingsHasRestarted) {
   ExpectComebackIsWell(PairWithFault("org1: 2", "refuse: all, for: 1.5s", 12), testing::Seeds(1).front());
