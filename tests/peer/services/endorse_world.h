@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -93,6 +94,7 @@ struct OtherEndorser {
   explicit OtherEndorser(simulation::Host& on) : host(on), answers{.name = on.name()} {
     serving =
         host.server().ServeUnary("/protos.Endorser/ProcessProposal", [this](std::unique_ptr<base::UnaryCall> call) {
+          if (call->request().ToString().contains("GetChainInfo")) return call->Respond(ChainInfo());
           answers.asked.push_back(call->request().ToString());
           if (answers.is_silent) {
             waiting.push_back(std::move(call));
@@ -102,8 +104,17 @@ struct OtherEndorser {
         });
   }
 
+  // The payload is a common.BlockchainInfo, whose first field is the height.
+  base::UnaryResult ChainInfo() const {
+    protos::ProposalResponse response;
+    response.mutable_response()->set_status(height ? 200 : 500);
+    response.mutable_response()->set_payload(wire::FieldWriter().Integer(1, height.value_or(0)).Take());
+    return {.status = {}, .response = base::Bytes(response.SerializeAsString())};
+  }
+
   simulation::Host& host;
   GivenAnswers answers;
+  std::optional<std::uint64_t> height{};  // Without it, qscc's GetChainInfo is refused.
   std::vector<std::unique_ptr<base::UnaryCall>> waiting{};
   base::Handle serving{};
 };

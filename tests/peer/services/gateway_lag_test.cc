@@ -106,8 +106,8 @@ TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
   EXPECT_THAT(world.other.answers.asked, IsEmpty());
   world.question.reset();
   const auto call = world.Call("Endorse", world.EndorseRequest({"Org1MSP"}));
-  world.world.scheduler().RunFor(200ms);
-  EXPECT_EQ(call->code(), StatusCode::kAborted) << "it is not waited for again";
+  world.world.scheduler().RunFor(300ms);
+  EXPECT_EQ(call->code(), StatusCode::kAborted) << "it is waited for only briefly";
   world.CatchUp();
   EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("peer1.org1"));
 }
@@ -295,14 +295,64 @@ TEST(GatewayLag, ConcurrentCallsEachWaitForALaggingPeerAndThenFail) {
   EXPECT_EQ(second->code(), StatusCode::kAborted);
 }
 
-TEST(GatewayLag, ASiblingThatRefusesStatusQuestionsStillEndorsesAfterARejection) {
-  LaggingEndorserWorld world(/*is_sibling=*/true);
+TEST(GatewayLag, APeerThatRefusesStatusQuestionsMustTellItsHeight) {
+  LaggingEndorserWorld world;
   world.statuses.Reset();
-  world.own.answers.status = 404;
-  world.AddTransactions({{.id = "later"}});
-  for (const bool is_unreadable : {true, false}) {
-    world.chain.is_unreadable = is_unreadable;
-    EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("peer1.org1"));
+  const std::string request = world.EndorseRequest({"Org2MSP"});
+  const auto refused = world.Ask("Evaluate", request);
+  EXPECT_THAT(ErrorDetailsOf(refused->end().value()), ElementsAre(::testing::HasSubstr("ACLs")));
+
+  world.other.height = world.chain.height() - 1;
+  const auto call = world.CallFor(1s, "Evaluate", request);
+  EXPECT_THAT(world.other.answers.asked, IsEmpty());
+  world.other.height = world.chain.height();
+  world.world.scheduler().RunFor(100ms);
+  EXPECT_EQ(call->code(), StatusCode::kOk);
+}
+
+TEST(GatewayLag, APeerMustTellItsHeightIfNoRecentValidTransactionIsKnown) {
+  constexpr int kConflict = 11;
+  for (const std::string_view cause : {"conflicts", "snapshot", "disk"}) {
+    SCOPED_TRACE(cause);
+    EndorseWorld world;
+    OtherEndorser& other = world.AddEndorser(1, 0);
+    other.height = world.chain.height();
+    world.AddTransactions({{.id = "written"}});
+    for (int i = 0; cause == "conflicts" && i < 20; ++i) world.AddTransactions({{.id = "late", .code = kConflict}});
+    if (cause == "snapshot") world.chain.BeginAt(world.chain.height());
+    world.chain.is_unreadable = cause == "disk";
+    EXPECT_EQ(world.Ask("Evaluate", world.EndorseRequest({"Org2MSP"}))->code(), StatusCode::kUnavailable);
+    EXPECT_THAT(other.answers.asked, IsEmpty());
+    other.height = world.chain.height();
+    EXPECT_EQ(world.Ask("Evaluate", world.EndorseRequest({"Org2MSP"}))->code(), StatusCode::kOk);
+  }
+}
+
+TEST(GatewayLag, AnOverduePeerThatHasCaughtUpAnswersAllConcurrentCalls) {
+  LaggingEndorserWorld world;
+  const std::string request = world.EndorseRequest({"Org2MSP"});
+  ASSERT_EQ(world.CallFor(5s, "Evaluate", request)->code(), StatusCode::kUnavailable);
+  world.question.reset();
+  const auto first = world.Call("Evaluate", request);
+  const auto second = world.CallFor(50ms, "Evaluate", request);
+  world.CatchUp();
+  EXPECT_EQ(first->code(), StatusCode::kOk);
+  EXPECT_EQ(second->code(), StatusCode::kOk);
+}
+
+TEST(GatewayLag, NoSiblingsGatewayGetsACallThatItWouldPassOnToALaggingPeer) {
+  for (const char* method : {"Evaluate", "Endorse"}) {
+    for (const bool is_named : {true, false}) {
+      SCOPED_TRACE(std::string(method) + (is_named ? " for Org2MSP" : " without the chaincode"));
+      LaggingEndorserWorld world;
+      world.members.members[0].chaincodes = {LifecycleOfNode()};
+      const FabricPeer& sibling = world.AddFabricPeer("sibling", world.chain.height());
+      if (!is_named) world.members.members.back().chaincodes.clear();
+      const auto call =
+          world.CallFor(8s, method, is_named ? world.EndorseRequest({"Org2MSP"}) : world.EndorseRequest());
+      EXPECT_NE(call->code(), StatusCode::kOk);
+      EXPECT_THAT(sibling.asked, IsEmpty());
+    }
   }
 }
 

@@ -36,11 +36,19 @@ TEST(GatewayRelay, TheBestPeerFirst) {
   EXPECT_THAT(world.fabric.back()->requests, ElementsAre(request, request));
   for (const auto& peer : world.fabric) peer->answer = Failing(kUnreachable);
   EXPECT_EQ(world.Ask("Evaluate", request)->code(), StatusCode::kUnavailable);
-  EXPECT_THAT(world.fabric[0]->asked, ElementsAre("Evaluate"));
-  EXPECT_THAT(world.fabric[1]->asked, ElementsAre("CommitStatus", "Evaluate"));
-  EXPECT_THAT(world.fabric[2]->asked, IsEmpty());
-  EXPECT_THAT(world.fabric[3]->asked, IsEmpty());
-  EXPECT_THAT(world.fabric[4]->asked, ElementsAre("Evaluate"));
+  EXPECT_THAT(world.fabric[1]->asked, ElementsAre("CommitStatus"));
+  for (const std::size_t without_chaincode : {0U, 2U, 3U, 4U}) {
+    EXPECT_THAT(world.fabric[without_chaincode]->asked, IsEmpty());
+  }
+}
+
+TEST(GatewayRelay, AnySiblingGetsACallThatNoKnownPeerCanExecute) {
+  GatewayWorld world;
+  world.AddFabricPeer("bare", 9);
+  world.members.members.back().chaincodes.clear();
+  for (const char* method : {"Evaluate", "Endorse"}) {
+    EXPECT_THAT(world.Ask(method, world.ProposalRequest())->messages(), ElementsAre("answer of bare")) << method;
+  }
 }
 
 TEST(GatewayRelay, TheNextPeerWhenOneCannotBeReached) {
@@ -111,11 +119,11 @@ TEST(GatewayRelay, WhatAllPeersRefuseComesBackAsTheBestOneSaysIt) {
                              .details = "\x08\x0e"};
   world.AddFabricPeer("best", 9).answer = Failing(missing);
   world.AddFabricPeer("without-gateway", 5).methods.clear();
-  world.AddFabricPeer("other", 3).answer = Failing(kUnreachable);
+  world.AddFabricPeer("other", 4).answer = Failing(kUnreachable);
   world.AddFabricPeer("dead", 2).host.Crash(simulation::CrashKind::kMachine);
   const auto call = world.Ask("Endorse", world.ProposalRequest("basic", "mychannel", {"Org3MSP"}));
   EXPECT_EQ(call->end(), missing);
-  EXPECT_THAT(world.fabric[2]->asked, ElementsAre("CommitStatus", "Endorse")) << "it could have known better";
+  EXPECT_THAT(world.fabric[2]->asked, ElementsAre("Endorse")) << "it could have known better";
 }
 
 TEST(GatewayRelay, AnUnknownChannel) {
@@ -324,7 +332,7 @@ TEST(GatewayRelay, WhileItIsBehindOthersAnswerForSystemChaincodes) {
 TEST(GatewayRelay, AFailedPreconditionComesBackUnlessAnEnvelopeMayHaveArrived) {
   GatewayWorld world;
   const base::Status refusal{.code = StatusCode::kFailedPrecondition, .message = "no such channel", .details = {}};
-  world.AddFabricPeer("second", 1).answer = Failing(refusal);
+  world.AddFabricPeer("second", 4).answer = Failing(refusal);
   EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->end(), refusal);
   world.AddFabricPeer("first", 9).answer = Failing(kUnreachable);
   EXPECT_EQ(world.Ask("Endorse", world.ProposalRequest())->end(), refusal);

@@ -84,7 +84,9 @@ struct EndorsementSearch {
 
 void EndorseCall::Start() {
   members_ = ListPeers(context_, channel_, request_.chaincode);
-  can_pass_on_ = std::ranges::any_of(members_->Of(context_.identity.msp->id()), &RankedPeer::takes_calls);
+  can_pass_on_ = std::ranges::any_of(members_->Of(context_.identity.msp->id()), [this](const RankedPeer& sibling) {
+    return MayPassOn(sibling, *members_, request_);
+  });
   current_height_ = channel_.view.current_height();
   // A Fabric sibling's gateway could choose a peer whose private answer would be discarded.
   const bool runs_at_grapevine =
@@ -323,11 +325,8 @@ void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
   const bool is_compared = has_current_result_ || std::ranges::any_of(asked_, [endorser](const auto& asked) {
                              return asked.first != endorser && asked.second.lag == Lag::kRefuse;
                            });
-  // After a refused query each named organisation must be current, because a peer that takes no questions for a status
-  // would pass as current.
-  const bool follows_refusal = FindRefusedQuery(failures_) != nullptr && !request_.organizations.empty();
   Lag lag = may_lag ? Lag::kIgnore : Lag::kWait;
-  if (!is_compared || follows_refusal || peer.is_self || outdated_.contains(AddressOf(peer))) lag = Lag::kRefuse;
+  if (!is_compared || peer.is_self || outdated_.contains(AddressOf(peer))) lag = Lag::kRefuse;
   auto pending = std::make_unique<EndorserQuestion>(
       context_, channel_, peer, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
       [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(), lag);

@@ -1,6 +1,7 @@
 // What the calls of a gateway share. Internal to the library.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "base/environment.h"
+#include "base/observers.h"
 #include "endorsement/known_creators.h"
 #include "msp/proof_turns.h"
 #include "services/broadcast/orderer_links.h"
@@ -45,7 +47,8 @@ struct GatewayChannel {
   PeerProgress progress{};
   SettledHeight settled;
   base::Handle stored_blocks;
-  std::map<base::Endpoint, base::Handle> probes{};  // PeerQuestion's open questions for a commit status
+  base::Observers<const base::Endpoint&, const base::Result<std::uint64_t>&> probed{};  // See ProbeHeight.
+  std::map<base::Endpoint, base::Handle> probes{};  // Each handle owns a running probe.
   RecentMembers recent_members{};
   std::shared_ptr<const MemberIdentities> identities = std::make_shared<const MemberIdentities>();  // Workers read it.
   endorsement::KnownCreators clients{};       // clients that were allowed to wait or listen

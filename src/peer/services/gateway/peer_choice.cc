@@ -67,6 +67,13 @@ bool IsGrapevine(const Member& member) {
 // A Fabric peer need not name any chaincode: then its gateway asks those of other organisations.
 bool TakesCalls(const Member& member) { return !IsGrapevine(member); }
 
+bool MayPassOn(const RankedPeer& sibling, const ChannelPeers& peers, const ProposalRequest& request) {
+  const auto executes = [&](const RankedPeer& peer) {
+    return peer.has_chaincode && (request.organizations.empty() || request.Names(peer.member->organization));
+  };
+  return sibling.takes_calls && (executes(sibling) || std::ranges::none_of(peers.others, executes));
+}
+
 std::shared_ptr<const ChannelPeers> ListPeers(GatewayContext& context, GatewayChannel& channel,
                                               const std::string& chaincode) {
   const auto rank = [&](const std::shared_ptr<const MemberList>& list) {

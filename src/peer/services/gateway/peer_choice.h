@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "services/gateway/gateway_context.h"
+#include "services/gateway/proposal_request.h"
 #include "services/members.h"
 
 namespace grapevine::services {
@@ -17,6 +18,9 @@ bool IsGrapevine(const Member& member);
 // Whether its gateway takes whole calls. Those of Fabric's peers do, and ask endorsers only. Other nodes are asked as
 // endorsers, never by their gateways: so no call comes back to where it has been.
 bool TakesCalls(const Member& member);
+// Returns whether the request may go to this sibling's gateway. If that cannot execute it, it chooses another peer,
+// which may be behind. So it gets such a request only if no peer is known that could be asked directly.
+bool MayPassOn(const RankedPeer& sibling, const ChannelPeers& peers, const ProposalRequest& request);
 
 // Lists a channel's peers: reachable ones first, then those with the chaincode, then those with the highest ledgers.
 std::shared_ptr<const ChannelPeers> ListPeers(GatewayContext& context, GatewayChannel& channel,

@@ -28,7 +28,7 @@ class PeerProgress {
     return std::max(peer.height, confirmed == confirmed_.end() ? 0 : confirmed->second);
   }
   bool IsBehind(const Member& peer) const { return HeightOf(peer) < height_; }
-  // A peer that has committed this transaction is not behind.
+  // A peer that has committed this transaction is not behind. The id is empty if no such transaction is known.
   const std::string& transaction() const { return transaction_; }
   std::uint64_t height() const { return height_; }
   void Confirmed(const base::Endpoint& peer, std::uint64_t height) {

@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/grpc_methods.h"
 #include "base/inspection.h"
-#include "gateway/gateway.pb.h"
+#include "services/gateway/height_probe.h"
 
 namespace grapevine::services {
 
@@ -14,7 +13,7 @@ namespace {
 // The search for the newest valid transaction reads at most this many blocks.
 constexpr std::uint64_t kMaxSearchedBlocks = 8;
 // An overdue peer gets so long to say that it has caught up, if the call would otherwise fail.
-constexpr base::Duration kOverduePeerWait = std::chrono::milliseconds(50);
+constexpr base::Duration kOverduePeerWait = std::chrono::milliseconds(150);
 
 }  // namespace
 
@@ -29,18 +28,22 @@ PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, con
       lag_(lag) {
   const std::uint64_t height = channel.view.height();
   if (lag == Lag::kRefuse) {
-    FindNewestCommit(height, height - std::min(height, kMaxSearchedBlocks));
+    FindNewestCommit(height, std::max(channel.view.first_block(), height - std::min(height, kMaxSearchedBlocks)));
   } else {
     lag == Lag::kIgnore ? Ask() : LetCatchUp();
   }
 }
 
-// Clients also learn of commits from events and reads. Only a valid transaction's id is certain to be in no earlier
-// block.
+// Clients also learn of commits from events and reads. Blocks without a valid transaction change no state, and only a
+// valid transaction's id is certain to be in no earlier block. Where the search ends early, the height itself counts.
 void PeerQuestion::FindNewestCommit(std::uint64_t height, std::uint64_t lowest) {
-  if (height <= std::max({lowest, known_height_, channel_.progress.height()})) return LetCatchUp();
+  if (height <= std::max(known_height_, channel_.progress.height())) return LetCatchUp();
+  if (height <= lowest) {
+    channel_.progress.Told({}, {.block = height - 1});
+    return LetCatchUp();
+  }
   pending_ = channel_.outcomes.Read(height - 1, [this, height, lowest](const base::Result<BlockOutcomePtr>& outcome) {
-    if (!outcome) return LetCatchUp();
+    if (!outcome) return FindNewestCommit(height, /*lowest=*/height);
     for (const auto& [id, transaction] : (*outcome)->transactions) {
       if (transaction.code == 0 && !id.empty()) channel_.progress.Told(id, {.block = height - 1});
     }
@@ -49,67 +52,48 @@ void PeerQuestion::FindNewestCommit(std::uint64_t height, std::uint64_t lowest) 
 }
 
 void PeerQuestion::LetCatchUp() {
-  if (known_height_ >= channel_.progress.height()) return Ask();
-  ::gateway::CommitStatusRequest request;
-  request.set_transaction_id(channel_.progress.transaction());
-  request.set_channel_id(channel_.view.config()->channel_id());
-  request.set_identity(context_.identity.identity.ToString());
-  const base::Bytes question(request.SerializeAsString());
-  pending_ = context_.identity.crypto.Sign(question, [this, question](const base::Result<base::Bytes>& signature) {
-    if (!signature) return Ask();
-    ::gateway::SignedCommitStatusRequest signed_request;
-    signed_request.set_request(question.ToString());
-    signed_request.set_signature(signature->ToString());
-    AskForStatus(base::Bytes(signed_request.SerializeAsString()));
+  needed_height_ = channel_.progress.height();
+  if (known_height_ >= needed_height_) return Ask();
+  ProbeHeight(context_, channel_, address_);
+  // While this peer is behind itself, a call that did not wait would fail.
+  const bool is_overdue = !channel_.is_behind() && channel_.progress.IsOverdue(address_.endpoint, known_height_);
+  if (is_overdue && lag_ == Lag::kWait) return GoOnWithout(StillBehind());
+  probed_ = channel_.probed.Add([this](const base::Endpoint& peer, const base::Result<std::uint64_t>& height) {
+    if (peer == address_.endpoint) TakeHeight(height);
   });
+  pending_ = context_.environment.executor.After(is_overdue ? kOverduePeerWait : context_.config.state_wait,
+                                                 [this, is_overdue] {
+                                                   if (!is_overdue)
+                                                     channel_.progress.Missed(address_.endpoint, needed_height_);
+                                                   GoOnWithout(StillBehind());
+                                                 });
 }
 
-// The channel owns one question to each peer, so that it learns the outcome even if no call waits that long.
-void PeerQuestion::AskForStatus(base::Bytes signed_request) {
-  const std::uint64_t height = channel_.progress.height();
-  // While this peer is behind itself, a call that did not wait would fail.
-  const bool waits = channel_.is_behind() || !channel_.progress.IsOverdue(address_.endpoint, known_height_);
-  const bool is_probe = !channel_.probes.contains(address_.endpoint);
-  const bool waits_briefly = !waits && is_probe && lag_ == Lag::kRefuse;
-  auto go_on = lifetime_.Guard([this, height](const PeerConnections::Answer& answer) {
-    if (done_ == nullptr) return;  // The brief wait is over.
-    if (!answer) return End(answer);
-    answer->status.code == base::StatusCode::kDeadlineExceeded ? GoOnWithout(height) : Ask();
-  });
-  auto note = [&channel = channel_, peer = address_.endpoint, height, is_awaited = waits || waits_briefly, is_probe,
-               go_on = std::move(go_on)](const PeerConnections::Answer& answer) mutable {
-    if (answer && answer->status.ok()) channel.progress.Confirmed(peer, height);
-    if (answer && answer->status.code == base::StatusCode::kDeadlineExceeded) channel.progress.Missed(peer, height);
-    if (is_probe) channel.probes.erase(peer);
-    if (is_awaited) go_on(answer);
-  };
-  if (waits || is_probe) {
-    const base::SteadyTime limit = context_.environment.executor.Now() + context_.config.state_wait;
-    base::Handle& question = is_probe ? channel_.probes[address_.endpoint] : pending_;
-    question = context_.peers.Call(
-        address_, {.method = methods::kCommitStatus, .message = std::move(signed_request), .deadline = limit},
-        std::move(note));
-  }
-  if (waits_briefly) {
-    pending_ = context_.environment.executor.After(kOverduePeerWait, [this, height] { GoOnWithout(height); });
-  } else if (!waits) {
-    GoOnWithout(height);
-  }
+// The probe may have begun before this question, for a lower height or with less time left.
+void PeerQuestion::TakeHeight(const base::Result<std::uint64_t>& height) {
+  if (height) return *height >= needed_height_ ? Ask() : ProbeHeight(context_, channel_, address_);
+  if (height.error().code != base::ErrorCode::kDenied) return End(std::unexpected(height.error()));
+  GoOnWithout({base::ErrorCode::kUnavailable, height.error().message});
 }
 
 // If a sibling has given the commit status, the peer may be cut off from the orderers as this one is.
-void PeerQuestion::GoOnWithout(std::uint64_t height) {
+void PeerQuestion::GoOnWithout(const base::Error& reason) {
   base::MarkRecovery("lagging-endorser");
-  if (lag_ != Lag::kRefuse && !channel_.is_behind()) return Ask();
-  End(base::Fail(base::ErrorCode::kUnavailable, "it has not committed block {} yet", height - 1));
+  lag_ == Lag::kWait && !channel_.is_behind() ? Ask() : End(std::unexpected(reason));
+}
+
+base::Error PeerQuestion::StillBehind() const {
+  return base::Fail(base::ErrorCode::kUnavailable, "it has not committed block {} yet", needed_height_ - 1).error();
 }
 
 void PeerQuestion::Ask() {
+  probed_.Reset();
   pending_ = context_.peers.Call(address_, std::move(request_),
                                  [this](PeerConnections::Answer answer) { End(std::move(answer)); });
 }
 
 void PeerQuestion::End(PeerConnections::Answer answer) {
+  probed_.Reset();
   pending_.Reset();
   auto done = std::exchange(done_, nullptr);
   done(std::move(answer));

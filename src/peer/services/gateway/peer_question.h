@@ -10,9 +10,9 @@
 
 namespace grapevine::services {
 
-// A client that has been told of a commit reads what it wrote: a peer that may be behind is asked for the status of
-// that transaction first, which it gives as soon as it has committed it. No call waits for a peer that has let
-// that question time out, until it has caught up. One executor.
+// A client gets no answer that is older than what this peer has shown, so a peer that may be behind must first prove
+// its height (height_probe.h). Calls wait only briefly for a peer that has failed to, until it has caught up. One
+// executor.
 class PeerQuestion {
  public:
   using Done = std::move_only_function<void(PeerConnections::Answer)>;
@@ -32,8 +32,9 @@ class PeerQuestion {
  private:
   void FindNewestCommit(std::uint64_t height, std::uint64_t lowest);
   void LetCatchUp();
-  void AskForStatus(base::Bytes signed_request);
-  void GoOnWithout(std::uint64_t height);
+  void TakeHeight(const base::Result<std::uint64_t>& height);
+  void GoOnWithout(const base::Error& reason);
+  base::Error StillBehind() const;
   void Ask();
   void End(PeerConnections::Answer answer);
 
@@ -41,11 +42,12 @@ class PeerQuestion {
   GatewayChannel& channel_;
   PeerAddress address_;
   std::uint64_t known_height_;  // The peer had this height when the question began.
+  std::uint64_t needed_height_ = 0;
   PeerConnections::Request request_;
   Done done_;
   Lag lag_;
   base::Handle pending_;
-  base::Lifetime lifetime_;
+  base::Handle probed_;
 };
 
 }  // namespace grapevine::services

@@ -133,8 +133,8 @@ std::vector<RankedPeer> RelayedCall::FindPeers(std::size_t max) const {
     for (auto peer = peers.begin(); peer != peers.end() && found.size() < max; ++peer) {
       const bool executes =
           method_.is_query && (peer->has_chaincode || is_named_system) && MayAsk(peer->member->organization);
-      if (IsOwn(*peer) == is_own && (executes || (is_own && peer->takes_calls && !checks_answers_)))
-        found.push_back(*peer);
+      if (IsOwn(*peer) != is_own) continue;
+      if (executes || (is_own && !checks_answers_ && MayPassOn(*peer, *members_, request_))) found.push_back(*peer);
     }
   };
   if (!is_named_system) choose(members_->Of(context_.identity.msp->id()), /*is_own=*/true);
