@@ -171,6 +171,11 @@ void Discovery::SendHeartbeat() {
       if (watch_->IsOverdue(*roster_.table().Find(peer.pki_id), now))
         parts_.comm.CheckStreams(peer.pki_id, kQuietBeforeCheck);
     }
+    // A foreign member is never overdue while its siblings relay its alive messages, but it needs this peer's
+    // heartbeats.
+    for (const spreading::Peer& peer : Alive()) {
+      if (peer.organization != self_.organization) parts_.comm.CheckStreams(peer.pki_id, kQuietBeforeCheck);
+    }
   }));
 }
 

@@ -80,6 +80,16 @@ TEST(Comeback, APeerThatCannotBeDialledReplacesItsStreamToAMovedMember) {
   ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
 }
 
+// A Fabric peer depends on the heartbeats that this stream carries, and pings would notice its loss only after 80 s.
+TEST(Comeback, ASwallowedStreamToAForeignMemberIsReplacedWithinAMinute) {
+  const auto scenario = ReadScenario(
+      "strict: true\norganizations: {org1: 1, org2: 3}\nlinks: [{from: org2, to: org1, connects: no}]\nblocks: 1\n"
+      "events: [{at: 5s, swallow: peer2.org2, for: 1s}]\nduration: 1m",
+      "");
+  const std::uint64_t seed = testing::Seeds(1).front();
+  EXPECT_TRUE(scenario::Run(scenario.value(), seed).recoveries.contains("silent-stream-closed")) << "seed " << seed;
+}
+
 TEST(Comeback, ASiblingThatCannotBeDialledReplacesItsStreamToAMovedMember) {
   const auto scenario = ReadScenario(
       "strict: true\norganizations: {org1: 4}\nblocks: 1\nduration: 4m\nexpect: {unprovokedDeaths: 0}\n"
