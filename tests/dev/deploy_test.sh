@@ -66,7 +66,7 @@ expect 2 'Not approved yet by Org2MSP, Org3MSP' store=one.tgz --policy "store=OR
 printed=$(grep -e '--org Org2MSP' <<< "$said")
 expect 2 'steps +none' store=one.tgz --policy "OR('Org1MSP.peer', 'Org2MSP.peer')"
 expect 1 'another definition by Org1MSP \(the policy changes' store=one.tgz --org Org2 --policy "OR('Org2MSP.peer')"
-expect 1 'add --adopt [0-9a-f]{32}.*adopts the pending definition of Org1MSP' store=one.tgz --org Org2 --yes
+expect 1 'add --adopt [0-9a-f]{32}.*adopts the pending definition of Org1MSP.*the policy is OR' store=one.tgz --org Org2 --yes
 said=$(grapevine chaincode status store --org Org2)
 [[ $said =~ pending\ +version\ 1.0,\ sequence\ 1.*Org1MSP\ with\ (one:[0-9a-f]+).*(--adopt\ [0-9a-f]+) && $printed = *"${BASH_REMATCH[2]} "* ]] || fail "$said"
 first_package=${BASH_REMATCH[1]} digest=${BASH_REMATCH[2]#* }
@@ -96,6 +96,9 @@ echo "A peer that the upgrade has left behind says so"
 grep -m1 "'store' is no longer executed here" <(exec tail -n +1 -F --pid=$$ grapevine-dev/logs/peer0.org3.test.log)
 said=$(grapevine node status --org Org3) || true
 [[ $said = *"'store' is no longer executed, because the organisation has not approved sequence 2"* ]] || fail "$said"
+said=$(grapevine chaincode status store --org Org3)
+[[ $said = *'grapevine chaincode deploy store=SOURCE -c mychannel --sequence 2'* ]] || fail "$said"
+expect 0 'steps +install at [^,]*, approve.Nothing was done' store=two.tgz -c mychannel --sequence 2 --org Org3 --dry-run
 expect 0 'Approved sequence 2.*The chaincode answers' store=two.tgz --org Org3
 
 echo "Three organisations that deploy new code at once end with one sequence"
@@ -111,10 +114,10 @@ for command in "${commands[@]}"; do wait "$command" || fail "$(cat Org?.log)"; d
 echo "A chaincode that cannot be launched is an error, and an installed package is the way back"
 mkdir dead && (cd dead && printf '%s\n' /bin/false "$PWD" > location && pack dead grapevine-dev location)
 expect 2 'Approved sequence 4' store=dead/dead.tgz
-expect 1 'sequence 4 of store is committed, but does not answer.*could not launch.*here that is store=three:' store=dead/dead.tgz --org Org2
+expect 1 'sequence 4 of store is committed, but does not answer.*could not launch.*here that is store=three:[0-9a-f]+ --version 1.0' store=dead/dead.tgz --org Org2
 expect 1 'steps +none.*does not answer' store=dead/dead.tgz --org Org2
 expect 0 'is deployed' store=dead/dead.tgz --org Org2 --skip-query
-[[ $(grapevine chaincode status store --org Org2) = *"earlier"*"sequence 1"*"deploy store=$first_package"* ]] || fail "no earlier definition"
+[[ $(grapevine chaincode status store --org Org2) = *"earlier"*"sequence 1"*"deploy store=$first_package --version 1.0"* ]] || fail "no earlier definition"
 expect 0 'Approved sequence 4' store=dead/dead.tgz --org Org3 --skip-query
 expect 2 'Approved sequence 5' "store=$first_package" --org Org2
 expect 0 'collections +prices.*Committed sequence 5.*The chaincode answers' "store=$first_package" --org Org3
@@ -130,6 +133,21 @@ printed=$(grep -e '--org Org2MSP' <<< "$said")
 eval "expect 2 'The commit is held back.*Not approved yet by Org3MSP' ${printed#*deploy}"
 expect 0 'version 2.0, sequence 1, Init required.*Committed sequence 1.*awaits Init' lone=four.tgz --org Org3 \
   --version 2.0 --init-required --policy "AND('Org1MSP.peer', 'Org3MSP.peer')"
+
+echo "A deployment that cannot discover the further peers needs --only-named-peers"
+without_discovery() {
+  expect 0 'is deployed' store=one.tgz
+  # Discovery admits only the channel's writers. The administrator keeps the lifecycle's queries.
+  for query in QueryChaincodeDefinition QueryChaincodeDefinitions CheckCommitReadiness; do
+    grapevine channel change acl _lifecycle/$query /Channel/Application/Readers --yes
+  done
+  grapevine channel change policy /Channel/Application/Writers "OR('Org1MSP.client')" --yes --force
+  expect 1 'and add --only-named-peers.*discovery does not tell' store=one.tgz --skip-query --yes
+  expect 0 'note +discovery does not tell.*is deployed' store=one.tgz --skip-query --only-named-peers
+}
+mkdir alone && cp one.tgz alone
+{ declare -f; echo without_discovery; } > alone/step.sh
+(cd alone && grapevine dev --port 0 --orgs 1 --folder . --run 'bash -eu step.sh' > said 2>&1) || fail "$(cat alone/said)"
 
 echo "A service has the package that peers derive from its address"
 expect 0 'start it at service.invalid:9999 with CHAINCODE_ID=remote:[0-9a-f]{64}.*Init required' remote=service.invalid:9999 --init-required --dry-run
@@ -220,8 +238,22 @@ expect 1 'a private key in admin.id; pack it again' jar=../keys.tgz --yes
 expect 0 'dry run' jar=../keys.tgz --allow-key admin.id --dry-run
 echo '!/admin.id' > .grapevineignore
 expect 0 '"changes": \[\]' jar=. --dry-run --json
-printf '\x30\x77\x02\x01\x01\x04\x20%0114d' 0 > key.der
-printf '\x30\x82\x04\x00\x02\x01\x03\x30%064d\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x0a\x01\x02' 0 > admin.p12
-expect 1 'a private key in admin.p12, key.der; list' jar=. --yes
+openssl ecparam -genkey -name prime256v1 -outform DER -out curve.der
+openssl ecparam -genkey -name secp521r1 -noout -outform DER -out p521.der
+openssl pkcs8 -topk8 -in p521.der -inform DER -nocrypt -outform DER -out pkcs8.der
+openssl pkcs8 -topk8 -in p521.der -inform DER -passout pass:secret -outform DER -out encrypted.der
+openssl pkey -in p521.der -out ../key.pem
+openssl req -x509 -key p521.der -subj /CN=test -out certificate.pem
+export_store() { openssl pkcs12 -export -in certificate.pem -passout pass:secret "$@"; }
+export_store -inkey ../key.pem -out admin.p12
+export_store -inkey ../key.pem -keypbe NONE -out plain.p12
+printf '\xfe\xed\xfe\xed%064d\x2b\x06\x01\x04\x01\x2a\x02\x11\x01\x01' 0 > admin.jks
+printf '\xce\xce\xce\xce%064d\x2b\x06\x01\x04\x01\x2a\x02\x13\x01' 0 > admin.jceks
+# These files have no private key.
+openssl x509 -in certificate.pem -outform DER -out certificate.der
+openssl pkey -in p521.der -pubout -outform DER -out public.der
+export_store -nokeys -certpbe NONE -out trust.p12
+{ printf '\xce\xce\xce\xce' && cat certificate.der; } > trust.jceks
+expect 1 'key in admin.jceks, admin.jks, admin.p12, curve.der, encrypted.der, p521.der, pkcs8.der, plain.p12; list' jar=. --yes
 rm .grapevineignore && mkdir .grapevineignore
 expect 1 'the ignore file' jar=. --dry-run

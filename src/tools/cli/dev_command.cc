@@ -133,7 +133,7 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
   dev.add_option("--debug-port", options.debug_port, "First port for debuggers; 0: any that are free")
       ->capture_default_str()
       ->type_name("PORT");
-  dev.add_flag("--no-stale-code", options.refuses_stale_code, "Fail calls after a failed build; no old code answers");
+  dev.add_flag("--no-stale-code")->group("");  // It has no effect. The test libraries of 0.7 pass it.
   AddRunOptions(dev, arguments.run);
   AddCheckOptions(dev, options);
   each("--accept", options.wishes.chaincodes.accepted, "[NAME=]KIND[:FUNCTION|:FILE:LINE]",
@@ -148,8 +148,9 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
                  "temporary one)")
       ->type_name("FOLDER");
   dev.add_flag("--fresh", options.wishes.is_fresh, "Begin a new chain in the folder; keys and saved states stay");
-  dev.add_option("--port", options.wishes.first_port,
-                 "Take ports from this one on; 0: any that are free (default: 7050, 7051, 9051, ...)")
+  dev.add_option(
+         "--port", options.wishes.first_port,
+         "Take ports from this one on, but free ones for CAs; 0: any that are free (default: 7050, 7051, 9051, ...)")
       ->type_name("FIRST");
   dev.add_option("--listen", options.wishes.listen_address, "Listen here; in a container 0.0.0.0 (default: 127.0.0.1)")
       ->type_name("ADDRESS");
@@ -192,7 +193,7 @@ void GroupNetworkOptions(CLI::App& dev) {
   const auto group = [&dev](const char* title, std::initializer_list<const char*> names) {
     for (const char* name : names) dev.get_option(name)->group(title);
   };
-  group("Chaincodes", {"--chaincode", "--policy", "--collections", "--init-required", "--service", "--no-stale-code"});
+  group("Chaincodes", {"--chaincode", "--policy", "--collections", "--init-required", "--service"});
   group("Debugging", {"--debug", "--debug-port"});
   group("Tests and checks", {"--run", "--no-variables", "--coverage", "--check", "--strict", "--fail-on", "--accept"});
   group("Network", {"--file", "--channel", "--org", "--orgs", "--couchdb", "--block-time"});

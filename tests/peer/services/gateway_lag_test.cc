@@ -79,6 +79,26 @@ TEST(GatewayLag, TheOnlyEndorserCatchesUpFirst) {
   EXPECT_EQ(world.question, nullptr) << "it is known to be up to date";
 }
 
+TEST(GatewayLag, ASiblingThatLacksAShownBlockDoesNotStandInForThisPeer) {
+  for (const char* method : {"Evaluate", "Endorse"}) {
+    for (const bool is_grapevine : {true, false}) {
+      SCOPED_TRACE(std::string(method) + (is_grapevine ? " at Grapevine" : " at Fabric"));
+      LaggingEndorserWorld world(/*is_sibling=*/true);
+      DefineChaincode(world.chain, "basic", 2, SignedByMembersOf({"Org1MSP"}));
+      if (is_grapevine) world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+      world.members.members.back().height = world.chain.height();
+      world.AddTransactions({{.id = "seen in an event"}});
+      world.own.answers.failure = {.code = StatusCode::kUnavailable, .message = "its store fails", .details = {}};
+      const auto call = world.CallFor(8s, method, world.EndorseRequest());
+      ASSERT_TRUE(call->end());
+      EXPECT_THAT(call->messages(), IsEmpty());
+      EXPECT_THAT(world.other.answers.asked, IsEmpty());
+      ASSERT_NE(world.question, nullptr);
+      EXPECT_TRUE(world.question->request().ToString().contains("seen in an event"));
+    }
+  }
+}
+
 TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
   LaggingEndorserWorld world(/*is_sibling=*/true);
   world.own.answers.status = 404;
@@ -86,8 +106,8 @@ TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
   EXPECT_THAT(world.other.answers.asked, IsEmpty());
   world.question.reset();
   const auto call = world.Call("Endorse", world.EndorseRequest({"Org1MSP"}));
-  world.world.scheduler().RunFor(200ms);
-  EXPECT_EQ(call->code(), StatusCode::kAborted) << "it is not waited for again";
+  world.world.scheduler().RunFor(300ms);
+  EXPECT_EQ(call->code(), StatusCode::kAborted) << "it is waited for only briefly";
   world.CatchUp();
   EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("peer1.org1"));
 }
@@ -137,7 +157,7 @@ TEST(GatewayLag, ALaggingPeerCostsOneWaitUntilItHasCaughtUp) {
     const auto waits = [&] {
       const auto call = world.Call("Evaluate", world.EndorseRequest({"Org2MSP"}));
       world.world.scheduler().RunFor(200ms);
-      return call->messages().empty();
+      return !call->end();
     };
     const auto commit = [&](const std::string& id) {
       world.AddTransactions({{.id = id}});
@@ -266,23 +286,73 @@ TEST(GatewayLag, AnEndorserThatIsCurrentOrUnavailableIsNotAskedAgain) {
   EXPECT_THAT(world.other.answers.asked, SizeIs(2));
 }
 
-TEST(GatewayLag, ConcurrentCallsEachWaitForALaggingPeerAndThenAskIt) {
+TEST(GatewayLag, ConcurrentCallsEachWaitForALaggingPeerAndThenFail) {
   LaggingEndorserWorld world;
   const auto first = world.CallFor(100ms, "Endorse", world.EndorseRequest({"Org2MSP"}));
   const auto first_question = std::move(world.question);
   const auto second = world.Ask("Endorse", world.EndorseRequest({"Org2MSP"}));
+  EXPECT_EQ(first->code(), StatusCode::kAborted);
+  EXPECT_EQ(second->code(), StatusCode::kAborted);
+}
+
+TEST(GatewayLag, APeerThatRefusesStatusQuestionsMustTellItsHeight) {
+  LaggingEndorserWorld world;
+  world.statuses.Reset();
+  const std::string request = world.EndorseRequest({"Org2MSP"});
+  const auto refused = world.Ask("Evaluate", request);
+  EXPECT_THAT(ErrorDetailsOf(refused->end().value()), ElementsAre(::testing::HasSubstr("ACLs")));
+
+  world.other.height = world.chain.height() - 1;
+  const auto call = world.CallFor(1s, "Evaluate", request);
+  EXPECT_THAT(world.other.answers.asked, IsEmpty());
+  world.other.height = world.chain.height();
+  world.world.scheduler().RunFor(100ms);
+  EXPECT_EQ(call->code(), StatusCode::kOk);
+}
+
+TEST(GatewayLag, APeerMustTellItsHeightIfNoRecentValidTransactionIsKnown) {
+  constexpr int kConflict = 11;
+  for (const std::string_view cause : {"conflicts", "snapshot", "disk"}) {
+    SCOPED_TRACE(cause);
+    EndorseWorld world;
+    OtherEndorser& other = world.AddEndorser(1, 0);
+    other.height = world.chain.height();
+    world.AddTransactions({{.id = "written"}});
+    for (int i = 0; cause == "conflicts" && i < 20; ++i) world.AddTransactions({{.id = "late", .code = kConflict}});
+    if (cause == "snapshot") world.chain.BeginAt(world.chain.height());
+    world.chain.is_unreadable = cause == "disk";
+    EXPECT_EQ(world.Ask("Evaluate", world.EndorseRequest({"Org2MSP"}))->code(), StatusCode::kUnavailable);
+    EXPECT_THAT(other.answers.asked, IsEmpty());
+    other.height = world.chain.height();
+    EXPECT_EQ(world.Ask("Evaluate", world.EndorseRequest({"Org2MSP"}))->code(), StatusCode::kOk);
+  }
+}
+
+TEST(GatewayLag, AnOverduePeerThatHasCaughtUpAnswersAllConcurrentCalls) {
+  LaggingEndorserWorld world;
+  const std::string request = world.EndorseRequest({"Org2MSP"});
+  ASSERT_EQ(world.CallFor(5s, "Evaluate", request)->code(), StatusCode::kUnavailable);
+  world.question.reset();
+  const auto first = world.Call("Evaluate", request);
+  const auto second = world.CallFor(50ms, "Evaluate", request);
+  world.CatchUp();
   EXPECT_EQ(first->code(), StatusCode::kOk);
   EXPECT_EQ(second->code(), StatusCode::kOk);
 }
 
-TEST(GatewayLag, ASiblingThatRefusesStatusQuestionsStillEndorsesAfterARejection) {
-  LaggingEndorserWorld world(/*is_sibling=*/true);
-  world.statuses.Reset();
-  world.own.answers.status = 404;
-  world.AddTransactions({{.id = "later"}});
-  for (const bool is_unreadable : {true, false}) {
-    world.chain.is_unreadable = is_unreadable;
-    EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("peer1.org1"));
+TEST(GatewayLag, NoSiblingsGatewayGetsACallThatItWouldPassOnToALaggingPeer) {
+  for (const char* method : {"Evaluate", "Endorse"}) {
+    for (const bool is_named : {true, false}) {
+      SCOPED_TRACE(std::string(method) + (is_named ? " for Org2MSP" : " without the chaincode"));
+      LaggingEndorserWorld world;
+      world.members.members[0].chaincodes = {LifecycleOfNode()};
+      const FabricPeer& sibling = world.AddFabricPeer("sibling", world.chain.height());
+      if (!is_named) world.members.members.back().chaincodes.clear();
+      const auto call =
+          world.CallFor(8s, method, is_named ? world.EndorseRequest({"Org2MSP"}) : world.EndorseRequest());
+      EXPECT_NE(call->code(), StatusCode::kOk);
+      EXPECT_THAT(sibling.asked, IsEmpty());
+    }
   }
 }
 

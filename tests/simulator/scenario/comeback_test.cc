@@ -71,6 +71,34 @@ TEST(Comeback, APeerThatHasMovedGetsPushesOnItsNewStream) {
   }
 }
 
+// The moved peer's sibling goes on relaying its alive messages, so the peer behind the firewall never misses one.
+TEST(Comeback, APeerThatCannotBeDialledReplacesItsStreamToAMovedMember) {
+  const auto scenario = ReadScenario(
+      "strict: true\norganizations: {org1: 1, org2: 2}\nlinks: [{from: org2, to: org1, connects: no}]\nblocks: 1\n"
+      "events: [{at: 5s, move: peer1.org2, for: 700ms}]\nduration: 2m\nexpect: {unprovokedDeaths: 0}",
+      "");
+  ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
+}
+
+// A Fabric peer depends on the heartbeats that this stream carries, and pings would notice its loss only after 80 s.
+TEST(Comeback, ASwallowedStreamToAForeignMemberIsReplacedWithinAMinute) {
+  const auto scenario = ReadScenario(
+      "strict: true\norganizations: {org1: 1, org2: 3}\nlinks: [{from: org2, to: org1, connects: no}]\nblocks: 1\n"
+      "events: [{at: 5s, swallow: peer2.org2, for: 1s}]\nduration: 1m",
+      "");
+  const std::uint64_t seed = testing::Seeds(1).front();
+  EXPECT_TRUE(scenario::Run(scenario.value(), seed).recoveries.contains("silent-stream-closed")) << "seed " << seed;
+}
+
+TEST(Comeback, ASiblingThatCannotBeDialledReplacesItsStreamToAMovedMember) {
+  const auto scenario = ReadScenario(
+      "strict: true\norganizations: {org1: 4}\nblocks: 1\nduration: 4m\nexpect: {unprovokedDeaths: 0}\n"
+      "links: [{from: [peer0.org1, peer1.org1, peer2.org1], to: peer3.org1, connects: no}]\n"
+      "events: [{at: 5s, move: peer1.org1, for: 700ms}]",
+      "");
+  ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
+}
+
 // The fault comes when the peers have been running for 15 s, and no longer wait for their first receivers.
 TEST(Comeback, NoPrivateWriteFailsAfterTheProxyOfTwoSiblingsHasRestarted) {
   ExpectComebackIsWell(PairWithFault("org1: 2", "refuse: all, for: 1.5s", 12), testing::Seeds(1).front());

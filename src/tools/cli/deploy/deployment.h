@@ -60,8 +60,10 @@ class Deployment {
   // Its reason begins with the peer's address.
   ProbeOutcome Probe(const DeploymentWish& wish);
 
-  // Returns the package that the organisation runs, as of the last plan, or an empty text.
-  std::string running_package() const { return RunsCommitted(facts_) ? facts_.own_committed->package_id : ""; }
+  // Returns the approval of the package that the organisation runs, as of the last plan.
+  std::optional<LifecycleClient::Approved> running_approval() const {
+    return RunsCommitted(facts_) ? facts_.own_committed : std::nullopt;
+  }
   const std::string& channel() const { return channel_; }
   const std::vector<DeploymentStep>& steps_taken() const { return steps_; }
 
@@ -91,7 +93,7 @@ class Deployment {
   base::Result<DeploymentPlan> Replan(const DeploymentWish& wish, bool waits);
   void Reconnect(Peer& peer);
   base::Result<void> CheckTerms(const ChaincodeTerms& terms) const;
-  std::vector<std::string> FindPeersLeftOut(const DeploymentPlan& plan, const std::string& package_id);
+  base::Result<std::vector<std::string>> FindPeersLeftOut(const DeploymentPlan& plan, const std::string& package_id);
   base::Result<void> Install(const DeployedPackage& package);
   std::optional<Failure> SubmitStep(const DeploymentPlan& plan, const std::string& package_id,
                                     const std::set<std::string>& failed_organizations);
