@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(Grapevine VERSION 0.8.0 LANGUAGES CXX
         DESCRIPTION "A Hyperledger Fabric peer in C++")
 
@@ -22,6 +22,7 @@ set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+include(GrapevineCompiler)
 if(PROJECT_IS_TOP_LEVEL AND GRAPEVINE_GOSSIP_ONLY)
   message(FATAL_ERROR "GRAPEVINE_GOSSIP_ONLY is for projects that use Grapevine; see examples/gossip_member")
 elseif(PROJECT_IS_TOP_LEVEL)

@@ -1,13 +1,4 @@
 # What the libraries stand on; GrapevineConfig.cmake.in names the same for programs that link them.
-include(CheckCXXSourceCompiles)
-check_cxx_source_compiles("#include <expected>
-  #include <functional>
-  int main() { return *std::expected<int, int>() + !std::move_only_function<void()>(); }" GRAPEVINE_HAS_CXX23)
-if(NOT GRAPEVINE_HAS_CXX23)
-  unset(GRAPEVINE_HAS_CXX23 CACHE)
-  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} lacks std::expected or std::move_only_function. Use g++ 12, or clang 19 "
-                      "with libstdc++ 12, or later ones. GRAPEVINE_TOOLCHAIN=conda scripts/demo.sh installs a compiler.")
-endif()
 find_package(Threads REQUIRED)
 # Protobuf 22 and later need Abseil, which only their own package names. Debian's older Protobuf has no such package.
 set(GRAPEVINE_PROTOBUF_MODE CONFIG)

@@ -6,6 +6,8 @@
 set -euo pipefail
 export LC_ALL=C
 here=$(dirname "$0")
+# This system may prefer the libstdc++ of a newer GCC to Debian's.
+debian_ldd() { LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$@"; }
 version=$(grep -oP '^project\(Grapevine VERSION \K\S+' "$here/../CMakeLists.txt")
 openssl=
 if [ "$1" = --openssl ]; then openssl=$2; shift 2; fi
@@ -13,7 +15,7 @@ system=$1
 packages=("${@:2}")
 if [ "$1" = --program ]; then
   system=/
-  owners=$(ldd "$2" | grep -oP '(?<=\s)/\S+' | xargs realpath | while read -r file; do
+  owners=$(debian_ldd "$2" | grep -oP '/\S+(?= \(0x)' | xargs realpath | while read -r file; do
     dpkg-query -S "$file" 2> /dev/null || dpkg-query -S "${file#/usr}"
   done | grep -v '^diversion' | cut -d: -f1)
   mapfile -t packages <<< "$owners"

@@ -37,4 +37,4 @@ compgen -G "$out/profiles/*" >/dev/null || fail "these tests do not use ${paths[
 
 llvm-profdata-19 merge --sparse --output "$out/tests.profdata" "$out"/profiles/*
 llvm-cov-19 export --skip-functions --skip-expansions --instr-profile "$out/tests.profdata" "$out/tests/all_tests" |
-  /usr/bin/python3 scripts/coverage_report.py "${paths[@]}"
+  python3 scripts/coverage_report.py "${paths[@]}"

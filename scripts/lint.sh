@@ -52,8 +52,10 @@ fi
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
 check() { sed -nE "\,$1,p" | xargs -r -d '\n' "${@:2}"; }
 printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
-printf '%s\n' "${scripts[@]}" | check '^(bench|scripts|tests/interop)/.*\.py$' /usr/bin/python3 -m flake8 --max-line-length 120
-printf '%s\n' "${scripts[@]}" | check '^bench/.*\.py$' /usr/bin/python3 -m mypy --strict --cache-dir /dev/null
+python3 -m venv build/python
+build/python/bin/pip install --quiet --disable-pip-version-check --requirement scripts/python-packages.txt
+printf '%s\n' "${scripts[@]}" | check '^(bench|scripts|tests/interop)/.*\.py$' build/python/bin/flake8 --max-line-length 120
+printf '%s\n' "${scripts[@]}" | check '^bench/.*\.py$' build/python/bin/mypy --strict --cache-dir /dev/null
 npm_ci() { npm ci --prefix "$1" --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null; }
 npm_ci scripts/eslint
 printf '%s\n' "${scripts[@]}" | check '\.[cm]?[jt]s$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
@@ -79,7 +81,7 @@ fi
 for module in "${!go_modules[@]}"; do (cd "$module" && gofmt -l . | diff /dev/null - && go vet .); done
 
 mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\n')
-[ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"
+[ ${#files[@]} -eq 0 ] || clang-format-22 --dry-run -Werror "${files[@]}"
 
 # The rest uses only idle CPU time, because .ci/run builds and tests beside it. The steps above keep their priority: they
 # download packages, which can time out, and hold locks that tests need too.
@@ -93,7 +95,7 @@ include_name() { # include_name HEADER: its path without the top folder, and wit
   if [[ -d src/${name%%/*} ]]; then name=${name#*/}; fi
   echo "$name"
 }
-compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header
+compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-22 "$(gcc_library_option)" -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header
   "${source_includes[@]/#/-I}" -isystem build/lint/proto)
 for file in "${files[@]}"; do
   [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
@@ -131,7 +133,7 @@ for file in "${files[@]}"; do
 done
 [ ${#units[@]} -gt 0 ] || exit 0
 tidy() { # tidy CHECKS... : those of the units on standard input
-  xargs -r -P "$(nproc)" -n 1 scripts/remembered.sh clang-tidy-19 -quiet -p build/lint --config-file=.clang-tidy "--checks=-bugprone-suspicious-include$1"
+  xargs -r -P "$(nproc)" -n 1 scripts/remembered.sh clang-tidy-22 -quiet -p build/lint --config-file=.clang-tidy "--checks=-bugprone-suspicious-include$1"
 }
 printf '%s\n' "${units[@]}" | sort -u | sed -E '\,(^|/)tests/,d' | tidy "$analyser" 2> >(grep -v 'warnings generated' >&2)
 printf '%s\n' "${units[@]}" | sort -u | sed -nE '\,(^|/)tests/,p' | tidy "$for_tests" 2> >(grep -v 'warnings generated' >&2)

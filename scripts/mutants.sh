@@ -8,7 +8,7 @@
 . "$(dirname "$0")/common.sh"
 if [[ $# -eq 0 || $1 == --help ]]; then
   sed -n '2,/^# shellcheck/{/shellcheck/d; s/^# //p}' scripts/mutants.sh
-  exec /usr/bin/python3 scripts/mutants/run.py --help
+  exec python3 scripts/mutants/run.py --help
 fi
 out=build/mutants
 make_folder $out
@@ -59,11 +59,11 @@ roots=(. "${groups[@]}" "${groups[@]/#src/tests}" tests testing)
 compile() { # compile NAME FLAG...: compiles the files on standard input as one unit
   say "compiling $1"
   sort -u | sed 's/.*/#include "&"/' >"$out/$1.cc"
-  ccache clang++-19 -std=c++23 -w -DFMT_SHARED "${roots[@]/#/-I}" -isystem "$finished/proto" -isystem /usr/include/p11-kit-1 \
+  ccache clang++-22 "$(gcc_library_option)" -std=c++23 -w -DFMT_SHARED "${roots[@]/#/-I}" -isystem "$finished/proto" -isystem /usr/include/p11-kit-1 \
     "${@:2}" -c "$out/$1.cc" -o "$out/$1.o"
 }
-compile plugin -std=c++17 -fPIC -I/usr/include/llvm{,-c}-19 <<<scripts/mutants/plugin.cc
-clang++-19 -shared $out/plugin.o -o $out/plugin.so
+compile plugin -std=c++17 -fPIC -I/usr/include/llvm{,-c}-22 <<<scripts/mutants/plugin.cc
+clang++-22 -shared $out/plugin.o -o $out/plugin.so
 compile server -O1 <<<scripts/mutants/server.cc
 find tests/support testing -name '*.cc' |
   compile support -DGRAPEVINE_SOURCE_DIR="\"$root\"" -DGRAPEVINE_BUILD_DIR="\"$root/$builds/test\""
@@ -79,7 +79,7 @@ printf '%s\n' "${sources[@]}" | mutate mutated
 # The linker keeps the first definition of a function, so the mutated ones come first.
 mapfile -t libraries < <(sed -n '/^build src\/grapevine:/,/^$/s/^ *LINK_LIBRARIES = //p' "$finished/build.ninja" | tr ' ' '\n' |
   grep -vE '^$|^src/|jemalloc')
-clang++-19 -fuse-ld=mold -Wl,--wrap=main,--allow-multiple-definition,--as-needed,-z,now $out/{mutated,server,support,tests}.o \
+clang++-22 "$(gcc_library_option)" -fuse-ld=mold -Wl,--wrap=main,--allow-multiple-definition,--as-needed,-z,now $out/{mutated,server,support,tests}.o \
   "$finished"/src/*.a "${libraries[@]}" -lgmock -lgtest -o $out/program
 export GRAPEVINE_MAX_SEEDS=${GRAPEVINE_MAX_SEEDS:-3} GRAPEVINE_QUICK=1
-"${sandbox[@]}" /usr/bin/python3 scripts/mutants/run.py $out/program "${options[@]}" "$@"
+"${sandbox[@]}" python3 scripts/mutants/run.py $out/program "${options[@]}" "$@"

@@ -10,8 +10,8 @@
 option=$*
 [[ $option == @(|--arm64|--deb-only) ]] || fail "usage: scripts/package.sh [--arm64 | --deb-only]"
 if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release && [ "$option" != --deb-only ]; then
-  [ -z "$option" ] || fail "archives can be made on Debian 12 only; use a container of debian:12"
-  say "making only the Debian packages: archives and the npm package need Debian 12, such as a container of debian:12"
+  [ -z "$option" ] || fail "archives can be made on Debian 12 only"
+  say "making only the Debian packages: archives and the npm package need Debian 12"
   option=--deb-only
 fi
 if [ "$option" = --arm64 ] && [ "$(uname -m)" != x86_64 ]; then fail "--arm64 cross-compiles on x86-64; here, leave it out"; fi

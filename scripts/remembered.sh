@@ -8,11 +8,11 @@ memory=${XDG_CACHE_HOME:-$HOME/.cache}/grapevine/lint
 groups=(src/*/)
 roots=(. "${groups[@]}" "${groups[@]/#src/tests}" tests testing)
 # A unit of a unity build only names its sources, by paths that differ from checkout to checkout.
-mapfile -t inputs < <(clang++-19 -std=c++23 -M -MG -w "${roots[@]/#/-I}" -isystem build/lint/proto -x c++ "$file" |
+mapfile -t inputs < <(clang++-22 -std=c++23 -M -MG -w "${roots[@]/#/-I}" -isystem build/lint/proto -x c++ "$file" |
   sed -E '1s/^[^:]*://; s/ \\$//; s/([^\\]) +/\1\n/g; s/\\ / /g' | sed -E 's/^ +//; /^$/d; /_cxx\.cxx$/d')
 [ ${#inputs[@]} -gt 0 ] || exec "$@"
 settings=(.clang-tidy CMakePresets.json cmake/*.cmake {.,src,tests}/CMakeLists.txt)
-key=$({ echo "$@" && "$1" --version | grep version && cat "${settings[@]}" "${inputs[@]}"; } 2>/dev/null | sha256sum) ||
+key=$({ echo "$@" && "$1" --version | grep version && g++ -dumpfullversion && cat "${settings[@]}" "${inputs[@]}"; } 2>/dev/null | sha256sum) ||
   exec "$@"
 [ ! -e "$memory/${key%% *}" ] || exit 0
 "$@"

@@ -13,7 +13,7 @@ conda_prefix=$PWD/build/conda/toolchain
 # shellcheck disable=SC2016
 container='docker run --rm -it -v "$PWD":/grapevine -w /grapevine'
 [ "${0##*/}" != demo.sh ] || container+=' -p 127.0.0.1:7050-7057:7050-7057 -e GRAPEVINE_DEMO_LISTEN=0.0.0.0'
-container+=" debian:12 scripts/${0##*/}"
+container+=" condaforge/miniforge3 scripts/${0##*/}"
 
 # has_glibc MINOR: tells whether the system has glibc 2.MINOR or later.
 has_glibc() { [[ $(getconf GNU_LIBC_VERSION 2>/dev/null) =~ ^glibc\ 2\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$1" ]; }
@@ -75,6 +75,18 @@ find_conda() {
 # Debian 12, Ubuntu 24.04 and their derivatives are the first whose packages are new enough. Their glibc identifies them.
 has_recent_apt() { command -v apt-get >/dev/null && has_glibc 36; }
 
+# has_version PROGRAM OPTION MAJOR [MINOR]: tells whether the first version that the program prints is at least that.
+has_version() {
+  [[ $("$1" "$2" 2>/dev/null) =~ ([0-9]+)\.([0-9]+) ]] && ((BASH_REMATCH[1] * 100 + BASH_REMATCH[2] >= $3 * 100 + ${4:-0}))
+}
+
+# missing_tools [SECTION...]: prints the tools that the PATH lacks and that apt does not have in these versions.
+missing_tools() {
+  has_version g++ -dumpfullversion 16 || echo "GCC 16"
+  has_version cmake --version 4 4 || echo "CMake 4.4"
+  [[ $# -gt 0 && " $* " != *" example "* ]] || has_version node --version 26 || echo "Node.js 26"
+}
+
 # Many systems have sudo without letting every user use it. Outside the administrators' groups it is the last resort.
 can_become_root() {
   [ "$(id -u)" -ne 0 ] || return 0
@@ -89,9 +101,8 @@ missing_packages() {
     case $package in
       "#"*) heading=$package section=${package#\# } section=${section%%[:, ]*}; continue ;;
       "") continue ;;
-      npm) ! command -v npm >/dev/null || continue ;; # Many developers have Node.js from elsewhere.
       nginx | haproxy) [ ! -x "/usr/sbin/$package" ] || continue ;; # A proxy from another package may be in use.
-      clang-19) [[ -z ${CXX:-} || $# -eq 0 ]] || continue ;;
+      clang-22) [[ -z ${CXX:-} || $# -eq 0 ]] || continue ;;
       chromium*) grep -qx ID=debian /etc/os-release || continue ;; # Ubuntu has Chromium only as a snap.
     esac
     [[ $# -eq 0 && $heading != *"(on request)"* || " $* " == *" $section "* ]] || continue
@@ -146,7 +157,7 @@ run_apt() {
 install_packages() {
   local missing sudo=env
   may_install || return 0
-  has_recent_apt || fail "this needs the packages of Debian 12 or later; use a container: $container"
+  has_recent_apt || fail "this needs the packages of Debian 12 or later"
   mapfile -t missing < <(missing_packages "$@")
   [ ${#missing[@]} -gt 0 ] || return 0
   if [ "$(id -u)" -ne 0 ]; then
@@ -161,13 +172,19 @@ install_packages() {
   switch_off_services "$sudo" "${missing[@]}"
 }
 
-# install_conda_packages [SECTION...]: installs the whole toolchain. An error names the packages of apt in these sections.
+# install_conda_packages [SECTION...]: installs the whole toolchain. An error names what the system lacks for these sections.
 install_conda_packages() {
-  local conda platform packages remedy="put micromamba, mamba or conda on the PATH (Miniforge installs them without root)"
+  local conda platform packages tools remedy="put micromamba, mamba or conda on the PATH (Miniforge installs them without root)"
   may_install || fail "the toolchain in $conda_prefix is missing or outdated; run once without GRAPEVINE_INSTALL=no"
   if ! conda=$(find_conda); then
     mapfile -t packages < <(has_recent_apt && missing_packages "$@")
-    fail "no usable package manager: $remedy, ${packages:+or let root run \"apt-get install ${packages[*]}\", }or use a container: $container"
+    tools=$(missing_tools "$@")
+    if [ -n "$tools" ]; then
+      remedy+=", or install ${tools//$'\n'/ and }"
+    elif [ ${#packages[@]} -gt 0 ]; then
+      remedy+=", or let root run \"apt-get install ${packages[*]}\""
+    fi
+    fail "no usable package manager: $remedy, or use a container: $container"
   fi
   [[ $conda_prefix != *" "* ]] || fail "conda's toolchain cannot work in $conda_prefix; set XDG_CACHE_HOME to a path without spaces"
   case $(uname -m) in
@@ -196,7 +213,7 @@ use_conda() {
 
 # choose_toolchain [SECTION...]: prints "system" or "conda".
 choose_toolchain() {
-  if has_recent_apt && { [ -z "$(missing_packages "$@")" ] || { may_install && can_become_root; }; }; then
+  if has_recent_apt && [ -z "$(missing_tools "$@")" ] && { [ -z "$(missing_packages "$@")" ] || { may_install && can_become_root; }; }; then
     echo system
   elif may_install || [ -d "$conda_prefix" ]; then
     echo conda
@@ -213,16 +230,18 @@ use_toolchain() {
   elif has_recent_apt; then
     install_packages "$@"
   fi
-  command -v "${CXX:-clang++-19}" >/dev/null || export CXX=c++
+  command -v "${CXX:-clang++-22}" >/dev/null || export CXX=c++
   local tool
-  for tool in cmake ninja "${CXX:-clang++-19}"; do
+  for tool in cmake ninja "${CXX:-clang++-22}"; do
     command -v "$tool" >/dev/null || fail "$tool is not installed; install it, or run: GRAPEVINE_INSTALL=yes GRAPEVINE_TOOLCHAIN=conda $0"
   done
 }
 
+# Prints the option that gives clang the standard library of the g++ on the PATH, as cmake/GrapevineCompiler.cmake does.
+gcc_library_option() { echo "--gcc-install-dir=$(dirname "$(g++ -print-libgcc-file-name)")"; }
+
 # require_node: fails before the build if the example's chaincode could not run after it.
 require_node() {
-  local oldest=18
-  command -v npm >/dev/null && [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= oldest)) && return
-  fail "the example needs npm and Node.js $oldest or later; put them first on the PATH, or run: GRAPEVINE_INSTALL=yes GRAPEVINE_TOOLCHAIN=conda $0"
+  command -v npm >/dev/null && has_version node --version 26 && return
+  fail "the example needs npm and Node.js 26 or later; put them first on the PATH, or run: GRAPEVINE_INSTALL=yes GRAPEVINE_TOOLCHAIN=conda $0"
 }

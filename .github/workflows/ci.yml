@@ -31,15 +31,7 @@ jobs:
         with:
           fetch-depth: 0  # The linter compares with earlier commits.
           persist-credentials: false
-      # Debian 12's Go is too old for the examples and for the reference of certificates, and CI does not let their tests skip.
-      - uses: actions/setup-go@v6
-        with:
-          go-version: '1.26'
-          check-latest: true
-          cache: false
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 20
+      - uses: ./.github/actions/tools
       - name: Run the checks
         env:
           BASE: ${{ github.event.pull_request.base.sha }}

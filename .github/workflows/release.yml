@@ -26,6 +26,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: ./.github/actions/tools
       - name: Check that the tag is the project's version
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -40,14 +41,6 @@ jobs:
           path: build/packages/
           if-no-files-found: error
       # The tests run other projects' code, so they come after the upload. A failure still prevents the release.
-      - uses: actions/setup-go@v6
-        with:
-          go-version: '1.26'
-          check-latest: true
-          cache: false
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 20
       - name: Test the code as it was compiled for the packages
         run: GRAPEVINE_CHECK_SKIPS=1 scripts/test.sh --preset optimised
       - name: Test the archive
@@ -68,6 +61,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: ./.github/actions/tools
       - name: Build the files of the images
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -80,14 +74,6 @@ jobs:
           path: build/image-files.tar
           if-no-files-found: error
       # The images have another compiler and other libraries than the packages, so the tests run here too.
-      - uses: actions/setup-go@v6
-        with:
-          go-version: '1.26'
-          check-latest: true
-          cache: false
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 20
       - name: Test the code as it was compiled for the images
         run: scripts/test.sh --preset optimised
 

@@ -18,6 +18,8 @@ jobs:
         include:
           - name: optimised
             command: .ci/run optimised
+          - name: release
+            command: .ci/run release
           - name: sweeps
             command: .ci/run sweeps
           - name: lint
@@ -42,20 +44,15 @@ jobs:
       run:
         shell: bash
     steps:
-      - name: Install Git, and a library that the newest Node.js needs
-        run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates libatomic1
+      - name: Install Git
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # The linter compares with the last release.
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: ./.github/actions/tools
         with:
-          go-version: '1.26'
-          check-latest: true
-          cache: false
-      - uses: actions/setup-node@v6
-        with:
-          node-version: ${{ matrix.node || 20 }}
+          node: ${{ matrix.node || 26 }}
       - name: Run the check
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

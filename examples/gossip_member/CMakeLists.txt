@@ -2,7 +2,7 @@
 #   cmake -B build                                      the installed package
 #   cmake -B build -DGRAPEVINE_SOURCE=FOLDER            its sources, as a part of this project
 #   cmake -B build -DGRAPEVINE_REPOSITORY=ADDRESS       its sources, fetched by git
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(GossipMember LANGUAGES CXX)
 
 set(GRAPEVINE_GOSSIP_ONLY ON)  # RocksDB, ICU and the peer's other dependencies need not be installed.

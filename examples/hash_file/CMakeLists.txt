@@ -3,7 +3,7 @@
 #   cmake -B build -DGRAPEVINE_SOURCE=FOLDER            its sources as a part of this project
 #   cmake -B build -DGRAPEVINE_REPOSITORY=ADDRESS       the same, fetched by git
 # and without CMake: c++ main.cc $(pkg-config --cflags --libs grapevine)
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(HashFile LANGUAGES CXX)
 
 if(GRAPEVINE_SOURCE)

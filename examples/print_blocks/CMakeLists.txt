@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(PrintBlocks LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 23)
 find_package(Grapevine 0.1 REQUIRED)

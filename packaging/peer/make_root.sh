@@ -4,6 +4,8 @@
 set -euo pipefail
 program=$1 root=$2
 here=$(dirname "$0")
+# This system may prefer the libstdc++ of a newer GCC to Debian's.
+debian_ldd() { LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$@"; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -23,7 +25,7 @@ awk 1 /usr/share/ca-certificates/mozilla/*.crt | install -D -m 644 /dev/stdin "$
 # People expect a shell, and external builders are scripts. Modules of tokens are linked against the small parts of glibc.
 libc=$(ldd "$program" | awk '$1 == "libc.so.6" {print $3}')
 tools=(/bin/bash /bin/busybox "${libc%/*}"/{libdl.so.2,libpthread.so.0,librt.so.1})
-mapfile -t files < <({ printf '%s\n' "${tools[@]}"; ldd "$program" "${tools[@]}" | grep -oP '(?<=\s)/\S+'; } | sort -u)
+mapfile -t files < <({ printf '%s\n' "${tools[@]}"; debian_ldd "$program" "${tools[@]}" | grep -oP '/\S+(?= \(0x)'; } | sort -u)
 for file in "${files[@]}"; do
   install -D "$file" "$root$file"
   real=$(realpath "$file")

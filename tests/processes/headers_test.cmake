@@ -1,6 +1,6 @@
 # Checks that the installed headers are those of the manual, and that they stay few enough to be read.
 #   cmake -DPROJECT_SOURCE_DIR=FOLDER -P headers_test.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(${PROJECT_SOURCE_DIR}/cmake/GrapevineHeaders.cmake)
 
 # expect_at_most(LIMIT DESCRIPTION HEADER...): counts these headers together with all that they include.

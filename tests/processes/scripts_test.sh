@@ -20,11 +20,13 @@ expect() {
   [[ $output =~ $1 && $(<calls) =~ ^$2$ ]] || fail "line ${BASH_LINENO[0]}: $output; calls: $(<calls)"
 }
 line='[^[:cntrl:]]*'
-mock sudo 'echo "sudo $*" >>calls; cp bin/c++ bin/npm'
+mock sudo 'echo "sudo $*" >>calls'
 mock id 'echo 1000'
-mock cmake 'echo "cmake $*"; exit 1'
+mock_cmake() { mock cmake "[ \"\$1\" != --version ] || { echo cmake version 4.4.0; exit; }; $1"; }
+mock_cmake 'echo "cmake $*"; exit 1'
+mock g++ 'echo 16.1.0'
 for tool in ninja c++ other++; do mock "$tool" true; done
-mock node 'echo v18.0.0'
+mock node 'echo v26.0.0'
 mock nproc 'echo 16'
 put() { mkdir -p "${1%/*}" && printf '%s\n' "${@:2}" >"$1"; }
 machine() { put proc/meminfo "MemTotal:  $(($1 << 20)) kB" "MemAvailable:  $(($2 << 20)) kB" "SwapTotal:  $(($3 << 20)) kB"; }
@@ -40,16 +42,19 @@ mock getconf 'echo glibc 2.40'
 expect "^error: no usable package manager$line$" ''
 mock npm true
 expect 'build/demo .*COMPILER=other' '' GRAPEVINE_TOOLCHAIN=system CXX=other++
-rm bin/npm
 mock apt-get true
-expect '-B build/demo' "sudo $line apt-get update.*install.* clang-19 npm"
+expect '-B build/demo' "sudo $line apt-get update.*install.* clang-22"
 expect '-B build/demo' '' GRAPEVINE_INSTALL=no
 mv bin/sudo .
-expect '^error: no usable package manager.*apt-get install cmake .* clang-19"' ''
+expect '^error: no usable package manager.*apt-get install ninja-build .* clang-22"' ''
 mv sudo bin
-mock node 'echo v16.20.2'
-expect '^error: the example needs npm and Node.js 18' '' GRAPEVINE_INSTALL=no
-mock node 'echo v18.0.0'
+mock g++ 'echo 15.2.0'
+expect '^error: no usable package manager.*, or install GCC 16, or use' ''
+mock g++ 'echo 16.1.0'
+mock node 'echo v24.20.2'
+expect '^error: no usable package manager.*, or install Node.js 26, or use' ''
+expect '^error: the example needs npm and Node.js 26' '' GRAPEVINE_INSTALL=no
+mock node 'echo v26.0.0'
 
 : >calls
 env -i PATH="$work/bin" bash -c '. scripts/common.sh; switch_off_services sudo git haproxy' scripts/test.sh
@@ -102,18 +107,18 @@ for folder in 'my projects' 'old [2]'; do mkdir "$folder" && cp -r bin scripts "
 system=GRAPEVINE_TOOLCHAIN=system
 mkdir -p active/{bin,conda-meta}
 for tool in cmake conda++; do cp bin/c++ "active/bin/$tool"; done
-mock cmake 'echo "cmake $* flags=$CXXFLAGS,$LDFLAGS."; exit 1'
+mock_cmake 'echo "cmake $* flags=$CXXFLAGS,$LDFLAGS."; exit 1'
 expect 'COMPILER=c\+\+ .*flags=,-s\.' '' $system PATH="$work/active/bin:$work/bin" CXX=conda++ CXXFLAGS="-I$work/active/include" LDFLAGS=-s
 
 # The real CMake finds a library beside a folder of the PATH only if CMAKE_PREFIX_PATH names it.
 put 'other tools/lib/cmake/stray/stray-config.cmake' ''
-put probe/CMakeLists.txt 'cmake_minimum_required(VERSION 3.25)' 'project(Probe NONE)' 'find_package(stray QUIET)' 'message("found=${stray_FOUND}")'
-mock cmake "shift 4; '$(command -v cmake)' -S probe -B probe/build -DCMAKE_MAKE_PROGRAM=true \"\$@\"; exit 1"
+put probe/CMakeLists.txt 'cmake_minimum_required(VERSION 4.4)' 'project(Probe NONE)' 'find_package(stray QUIET)' 'message("found=${stray_FOUND}")'
+mock_cmake "shift 4; '$(command -v cmake)' -S probe -B probe/build -DCMAKE_MAKE_PROGRAM=true \"\$@\"; exit 1"
 expect found=0 '' $system PATH="$work/other tools/bin:$work/bin"
 expect found=1 '' $system PATH="$work/other tools/bin:$work/bin" CMAKE_PREFIX_PATH="$work/other tools"
 expect found=1 '' $system PATH="$work/active/bin:$work/bin" CMAKE_PREFIX_PATH="$work/active:$work/other tools"
 
-mock cmake '[ "$1" != --build ] || { echo "cmake $*"; exit 1; }'
+mock_cmake '[ "$1" != --build ] || { echo "cmake $*"; exit 1; }'
 expect 'parallel 16 ' ''
 machine 64 8 0
 expect 'parallel 3 ' ''

@@ -219,12 +219,12 @@ TEST(PackagedManual, OfNpmLinksToNoOtherFile) {
 }
 
 TEST(SourceTree, IsFormatted) {
-  if (std::system("command -v clang-format-19 > /dev/null") != 0) GTEST_SKIP() << "clang-format-19 is not installed";
+  if (std::system("command -v clang-format-22 > /dev/null") != 0) GTEST_SKIP() << "clang-format-22 is not installed";
   std::string command = "cd '" + testing::SourceFolder().string() + "' && printf '%s\\0'";
   for (const SourceFile& file : AllSources()) {
     if (file.path.ends_with(".h") || file.path.ends_with(".cc")) command += " '" + file.path + "'";
   }
-  command += " | xargs -0 -P 4 -n 16 clang-format-19 --dry-run -Werror 2>&1";
+  command += " | xargs -0 -P 4 -n 16 clang-format-22 --dry-run -Werror 2>&1";
   std::FILE* pipe = popen(command.c_str(), "r");
   ASSERT_NE(pipe, nullptr);
   std::string unformatted;
@@ -233,7 +233,7 @@ TEST(SourceTree, IsFormatted) {
     if (std::string_view(line).find("error:") != std::string_view::npos) unformatted += line;
   }
   EXPECT_EQ(pclose(pipe), 0);
-  EXPECT_EQ(unformatted, "") << "run clang-format-19 -i on these files";
+  EXPECT_EQ(unformatted, "") << "run clang-format-22 -i on these files";
 }
 
 TEST(ProjectPaths, LeaveOutWhatIsIgnoredOrBuilt) {

@@ -244,7 +244,7 @@ Result<void> ContinueChain(const DevPlan& stored, const DevWishes& wishes, DevSe
                 setup.layout.root, difference, setup.layout.plan_file(),
                 stored.hosts != plan.hosts                   ? "give --host and --listen as before"
                 : stored.snapshot_hash != plan.snapshot_hash ? "leave --state out"
-                : setup.layout.is_project                    ? "take the change back, and give --port as before,"
+                : setup.layout.is_project ? "take the change back, and give --port as before,"
                                           : "leave --channel, --org, --orgs, --port, --couchdb and --state out");
   }
   if (std::exchange(plan.configtx_hash, stored.configtx_hash) != stored.configtx_hash) {

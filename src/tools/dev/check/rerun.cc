@@ -25,11 +25,8 @@ constexpr std::size_t kMaxErrorLine = 300;
 }  // namespace
 
 Rerun::Rerun(const DevWorld& world, base::Processes& processes, Task task, TrialDone done)
-    : environment_{.executor = world.waiter.loop(),
-                   .workers = world.workers,
-                   .random = random_,
-                   .metrics = metrics_,
-                   .log = {}},
+    : environment_{
+          .executor = world.waiter.loop(), .workers = world.workers, .random = random_, .metrics = metrics_, .log = {}},
       task_(std::move(task)),
       done_(std::move(done)) {
   if (auto started = Start(world, processes); !started) Finish(std::move(started));
