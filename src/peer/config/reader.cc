@@ -205,7 +205,8 @@ class Reader {
     if (key.choices.others_are_errors) {
       Refuse(key, text, std::string(key.choices.otherwise), remedy);
     } else {
-      Add(Severity::kWarning, key.name, text, fmt::format("{}, so {} is used", key.choices.otherwise, DefaultOf(key)),
+      TakeDefault(key);
+      Add(Severity::kWarning, key.name, text, fmt::format("{}, so {} is used", key.choices.otherwise, ValueOf(key)),
           remedy);
     }
     return false;
@@ -421,15 +422,12 @@ class Reader {
     if (defaults_ != nullptr) defaults_->emplace(key.name);
   }
 
-  // Now that derived defaults may be in force.
-  std::string DefaultOf(const ConfigKey& key) {
-    TakeDefault(key);
-    return FormatValue(key, reading_.configuration);
-  }
+  std::string ValueOf(const ConfigKey& key) const { return FormatValue(key, reading_.configuration); }
 
   void Zero(const ConfigKey& key, const std::string& text) {
+    TakeDefault(key);
     Add(Severity::kWarning, key.name, text,
-        fmt::format("zero counts as absent, so the default {} is used", DefaultOf(key)),
+        fmt::format("zero counts as absent, so the default {} is used", ValueOf(key)),
         "set a positive value, or remove the key");
   }
 
@@ -438,8 +436,9 @@ class Reader {
   void Unreadable(const ConfigKey& key, const std::string& text, const base::Error& error) {
     if (key.rule != ReadingRule::kUnlessPositive)
       return Refuse(key, text, error.message, "correct it, or remove the key");
+    TakeDefault(key);
     Add(Severity::kWarning, key.name, text,
-        fmt::format("{}, so the default {} is used, as in Fabric", error.message, DefaultOf(key)), "correct it");
+        fmt::format("{}, so the default {} is used, as in Fabric", error.message, ValueOf(key)), "correct it");
   }
 
   void Negative(const ConfigKey& key, const std::string& text) {
@@ -447,16 +446,17 @@ class Reader {
   }
 
   void NegativeIsDefault(const ConfigKey& key, const std::string& text) {
-    Add(Severity::kWarning, key.name, text, fmt::format("is negative, so the default {} is used", DefaultOf(key)),
+    TakeDefault(key);
+    Add(Severity::kWarning, key.name, text, fmt::format("is negative, so the default {} is used", ValueOf(key)),
         "correct it");
   }
 
   void Refuse(const ConfigKey& key, const std::string& text, std::string rule, std::string remedy) {
+    TakeDefault(key);
     if (OnlyWarns(key)) {
-      return Add(Severity::kWarning, key.name, text, fmt::format("{}, so the default {} is used", rule, DefaultOf(key)),
+      return Add(Severity::kWarning, key.name, text, fmt::format("{}, so the default {} is used", rule, ValueOf(key)),
                  std::move(remedy));
     }
-    TakeDefault(key);
     Add(Severity::kError, key.name, text, std::move(rule), std::move(remedy));
   }
 
