@@ -29,9 +29,10 @@ class CallLogTest : public ::testing::Test {
 
   static std::string IdOf(const std::string& nonce) { return testnet::MakeTransactionId(nonce, "creator"); }
 
-  // Returns a signed proposal for the function Sell of the chaincode "shop".
-  static base::Bytes ProposalOf(const std::string& nonce, const std::string& argument = "a") {
-    const std::string chaincode = Fields().Bytes(2, "shop").Take();
+  // Returns a signed proposal for the function Sell of a chaincode.
+  static base::Bytes ProposalOf(const std::string& nonce, const std::string& argument = "a",
+                                const std::string& name = "shop") {
+    const std::string chaincode = Fields().Bytes(2, name).Take();
     const std::string channel = Fields()
                                     .Integer(1, 3)
                                     .Bytes(4, "ch")
@@ -143,6 +144,26 @@ TEST_F(CallLogTest, OutputBelongsToTheCallThatRunsOrHasJustEnded) {
   Execute("one", "3", {});
   for (int i = 0; i < 100; ++i) log_.AddOutput("one", "shop", std::string(1000, 'x'));
   EXPECT_LE(Details(2)["output"].get<std::string>().size(), 8000U);
+}
+
+TEST_F(CallLogTest, OutputBelongsToTheChaincodeWithTheLongestNameThatFitsTheLabel) {
+  auto longer = log_.BeginAtPeer("one", ProposalOf("1", "a", "shop_private"));
+  auto shorter = log_.BeginAtPeer("one", ProposalOf("2"));
+  log_.AddOutput("one", "shop_private_1.0", "of the longer");
+  log_.AddOutput("one", "shop_1.0", "of the shorter");
+  EXPECT_EQ(Details(0)["output"], "of the longer\n");
+  EXPECT_EQ(Details(1)["output"], "of the shorter\n");
+}
+
+TEST_F(CallLogTest, APurgeReachesAnOldCallThatACheckRetains) {
+  Ran ran{.exchanges = {Ask(Request::GET_STATE, "k", "prices", "4711")}, .payload = "p"};
+  ran.outcome.response.set_payload("4711");
+  Execute("one", "1", std::move(ran), "secret 4711");
+  const base::Handle check = log_.Retain(IdOf("1"));
+  for (const char* nonce : {"2", "3", "4"}) Execute("one", nonce, {});
+  EXPECT_THAT(log_.DescribeById(IdOf("1")), HasSubstr("secret 4711"));
+  log_.Purged("ch", {PrivateKeyDigest("shop", "prices", crypto::Sha256("k").ToString())});
+  EXPECT_THAT(log_.DescribeById(IdOf("1")), ::testing::Not(HasSubstr("secret 4711")));
 }
 
 TEST_F(CallLogTest, ThePageLearnsWhenACheckBeginsAndEnds) {

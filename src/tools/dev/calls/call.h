@@ -19,6 +19,8 @@ namespace grapevine::tools {
 
 // A client that sends its proposal straight to the peers does not say whether it will submit the result.
 enum class CallKind : std::uint8_t { kQuery, kSubmit, kProposal };
+// A call runs, and is then answered if it is a query, or else endorsed, submitted, and valid or invalid. It can fail
+// before its block. The gateway's success and a block overrule a failure at one peer. A restore undoes its block.
 enum class CallState : std::uint8_t { kRunning, kAnswered, kEndorsed, kSubmitted, kFailed, kValid, kInvalid, kUndone };
 
 // The terminal and the page give these names to the two executions that --check compares.

@@ -73,6 +73,13 @@ CallLog::CallPtr CallLog::Find(std::string_view id) const {
   return found == by_id_.end() ? nullptr : found->second;
 }
 
+std::set<CallLog::CallPtr> CallLog::AllCalls() const {
+  std::set<CallPtr> all(calls_.begin(), calls_.end());
+  for (const auto& [number, call] : notable_) all.insert(call);
+  for (const auto& [id, call] : by_id_) all.insert(call);
+  return all;
+}
+
 CallLog::CallPtr CallLog::Add(CallKind kind, const base::Bytes& signed_proposal) {
   const endorsement::ProposalTarget target = endorsement::TargetOf(signed_proposal);
   auto call = std::make_shared<LoggedCall>(LoggedCall{
@@ -94,7 +101,7 @@ CallLog::CallPtr CallLog::Add(CallKind kind, const base::Bytes& signed_proposal)
   if (calls_.size() > options_.max_calls) {
     const CallPtr oldest = std::move(calls_.front());
     calls_.pop_front();
-    bytes_ -= oldest->bytes;
+    bytes_ -= std::exchange(oldest->bytes, 0);
     Retire(oldest);
   }
   Recount(*call);
@@ -307,8 +314,7 @@ void CallLog::Purged(const std::string& channel, const std::set<std::size_t>& ke
     Recount(*call);
     Touch(*call);
   };
-  std::ranges::for_each(calls_, purge);
-  for (const auto& [number, call] : notable_) purge(call);
+  std::ranges::for_each(AllCalls(), purge);
 }
 
 void CallLog::SetHeight(const std::string& channel, std::uint64_t height) {
@@ -318,8 +324,7 @@ void CallLog::SetHeight(const std::string& channel, std::uint64_t height) {
     call->state = CallState::kUndone;
     Touch(*call);
   };
-  std::ranges::for_each(calls_, undo);
-  for (const auto& [number, call] : notable_) undo(call);
+  std::ranges::for_each(AllCalls(), undo);
 }
 
 void CallLog::AskedLate(const std::string& peer, const chaincode::Message& request) {
@@ -334,12 +339,18 @@ void CallLog::AskedLate(const std::string& peer, const chaincode::Message& reque
 }
 
 void CallLog::AddOutput(const std::string& peer, std::string_view label, std::string_view line) {
+  auto newest = calls_ | std::views::reverse | std::views::take(kCallsWithOutput);
+  // A label begins with its chaincode's name, but "shop_private_1.0" also begins with the name "shop".
+  const std::string padded = fmt::format("{}_", label);
+  std::string_view name;
+  for (const CallPtr& call : newest) {
+    if (call->chaincode.size() > name.size() && padded.starts_with(call->chaincode + "_")) name = call->chaincode;
+  }
+  if (name.empty()) return;
   bool is_taken = false;
-  for (const CallPtr& call : calls_ | std::views::reverse | std::views::take(kCallsWithOutput)) {
+  for (const CallPtr& call : newest) {
     const auto attempt = std::ranges::find(call->attempts, peer, &LoggedCall::Attempt::peer);
-    if (call->is_purged || attempt == call->attempts.end() ||
-        !fmt::format("{}_", label).starts_with(call->chaincode + "_"))
-      continue;
+    if (call->is_purged || attempt == call->attempts.end() || call->chaincode != name) continue;
     const bool is_recent =
         !std::exchange(is_taken, true) && executor_.Now() < call->began + call->duration + kOutputDelay;
     if (attempt->has_succeeded.has_value() && !is_recent) continue;

@@ -110,6 +110,8 @@ class CallLog {
   using CallPtr = std::shared_ptr<LoggedCall>;
 
   CallPtr Find(std::string_view id) const;
+  // Returns each call that the log has, once.
+  std::set<CallPtr> AllCalls() const;
   CallPtr Add(CallKind kind, const base::Bytes& signed_proposal);
   const std::string& NameOfCreator(base::ByteView identity);
   void Keep(LoggedCall& call, const std::string& peer, std::shared_ptr<const endorsement::Execution> execution);
@@ -131,8 +133,8 @@ class CallLog {
   std::ostream& terminal_;
   const CallLogOptions options_;
   const std::string generation_;  // tells this log's cursors from those of an earlier network at the same address
-  std::deque<CallPtr> calls_;     // by number
-  std::map<std::string, CallPtr, std::less<>> by_id_;  // the newest call with each id
+  std::deque<CallPtr> calls_;     // by number, without gaps
+  std::map<std::string, CallPtr, std::less<>> by_id_;  // the newest call with each id, also an old retained one
   std::uint64_t next_number_ = 0;
   std::uint64_t revision_ = 0;
   std::size_t bytes_ = 0;
