@@ -41,6 +41,8 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverl
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC reports false positives of these in its own library when inlining.
   add_compile_options(-Wno-restrict -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-array-bounds)
+  # It takes every returned reference for one to a temporary argument, such as the key of a look-up.
+  add_compile_options(-Wno-dangling-reference)
   # In a unity build it takes every type of an anonymous namespace in a .cc for one in a header.
   add_compile_options($<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-subobject-linkage>)
 endif()
