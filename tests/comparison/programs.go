@@ -10,7 +10,7 @@ import (
 
 	"comparison/plan"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 const (

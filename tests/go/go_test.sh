@@ -10,7 +10,7 @@ export SOURCES PATH=$work/bin:$PATH TMPDIR=$work/tmp
 unset GRAPEVINE_PROGRAM
 tar -C "$SOURCES" -c examples/assets-go packaging/go | tar -C "$work" -x
 cd "$work/examples/assets-go/test"
-go mod download || { echo "Go 1.23 or later, or its modules, cannot be had"; exit 77; }
+go mod download || { echo "Go 1.27 or later, or its modules, cannot be had"; exit 77; }
 # expect PATTERN COMMAND...: the command's output has the pattern, whatever its status is.
 expect() {
   local said

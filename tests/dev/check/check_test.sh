@@ -14,7 +14,7 @@ cp -R "$2/tests/dev/network.js" "$2/tests/page/browser.js" "$2/tests/dev/check" 
 cd "$work/assets"
 if [ "$3" != JavaScript ]; then
   cp "$2"/tests/dev/faulty/go/go.{mod,sum} test/check/go
-  (cd test/check/go && go mod download) || { echo "Go 1.23 or later, or its modules, cannot be had"; exit 77; }
+  (cd test/check/go && go mod download) || { echo "Go 1.27 or later, or its modules, cannot be had"; exit 77; }
 fi
 npm ci --prefer-offline --no-audit --no-fund --loglevel=error
 export PATH=$work/bin:$PATH TMPDIR=$work/tmp

@@ -9,7 +9,7 @@ tar -C "$2/examples/assets" --exclude node_modules -c . | tar -C "$work/assets" 
 cp -R "$2/tests/dev/network.js" "$2/tests/dev/faulty" "$work/assets/test"
 cd "$work/assets"
 if [ "$3" = go ]; then
-  (cd test/faulty/go && go mod download) || { echo "Go 1.23 or later, or its modules, cannot be had"; exit 77; }
+  (cd test/faulty/go && go mod download) || { echo "Go 1.27 or later, or its modules, cannot be had"; exit 77; }
 fi
 npm ci --prefer-offline --no-audit --no-fund --loglevel=error
 PATH=$work/bin:$PATH TMPDIR=$work/tmp CHAINCODE_LANGUAGE=$3 node --test-reporter=spec test/faulty/faulty.test.js
