@@ -53,13 +53,11 @@ func inParallel(count int, work func(int)) {
 	var all sync.WaitGroup
 	errors := make([]error, min(count, maxCallers))
 	for caller := range errors {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			for i := caller; i < count && errors[caller] == nil; i += maxCallers {
 				errors[caller] = attempt(func() { work(i) })
 			}
-		}()
+		})
 	}
 	all.Wait()
 	for _, err := range errors {

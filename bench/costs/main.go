@@ -54,7 +54,7 @@ func chooseLines(names []string) (lines []*line) {
 // runRow leaves the network's folder only after a failure.
 func runRow(r row, program string, settings []string, ports int) *result {
 	folder := must(os.MkdirTemp("", "costs"))
-	current := &run{row: r, network: network{program: program, folder: folder, settings: slices.Concat(commonSettings, settings)}}
+	current := &run{row: r, program: program, folder: folder, settings: slices.Concat(commonSettings, settings)}
 	err := attempt(func() { current.execute(ports) })
 	require(err == nil, "%s with %s: %w; the logs are in %s", r.name, program, err, folder)
 	check(os.RemoveAll(folder))

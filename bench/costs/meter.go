@@ -45,7 +45,7 @@ func counter(text, name string) float64 {
 // sockets returns the statistics of the peer's connections, by their addresses.
 func (p *peer) sockets() map[string]string {
 	sockets := map[string]string{}
-	for _, line := range strings.Split(string(must(exec.Command("ss", "-tinpHO").Output())), "\n") {
+	for line := range strings.SplitSeq(string(must(exec.Command("ss", "-tinpHO").Output())), "\n") {
 		if strings.Contains(line, fmt.Sprintf("pid=%d,", p.process.Pid)) {
 			sockets[fmt.Sprint(strings.Fields(line)[3:5])] = line
 		}

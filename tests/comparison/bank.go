@@ -179,16 +179,14 @@ func (b *bank) setPurging(isPurging bool) { b.locked(func() { b.isPurging = isPu
 func (b *bank) startCall(call history.Call) {
 	call.Start, call.Shown = b.clock.now(), b.shown[call.Peer]
 	b.history.Calls = append(b.history.Calls, &call)
-	b.calls.Add(1)
-	go func() {
-		defer b.calls.Done()
+	b.calls.Go(func() {
 		result := b.clients[call.Peer].perform(call)
 		result.End = b.clock.now()
 		b.locked(func() {
 			call = result
 			b.shown[call.Peer] = max(b.shown[call.Peer], call.Status.Block)
 		})
-	}()
+	})
 }
 
 // forgetShown lets a peer that has lost its ledger answer from old blocks, until it reports a new one.

@@ -93,7 +93,7 @@ func compare() error {
 
 func drawPlans(seeds string, options plan.Options) (plans []plan.Plan, err error) {
 	drawn := map[uint64]bool{}
-	for _, part := range strings.Split(seeds, ",") {
+	for part := range strings.SplitSeq(seeds, ",") {
 		limits := strings.SplitN(part, "-", 2)
 		first, firstErr := strconv.ParseUint(limits[0], 10, 32)
 		last, lastErr := strconv.ParseUint(limits[len(limits)-1], 10, 32)

@@ -32,7 +32,7 @@ type side struct {
 }
 
 func runSide(folder string) error {
-	s := side{network: network{folder: folder}}
+	s := side{folder: folder}
 	if err := readJSON(filepath.Join(folder, "../plan.json"), &s.plan); err != nil {
 		return err
 	}

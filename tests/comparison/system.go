@@ -33,11 +33,9 @@ func inParallel[T any](items []T, action func(T) error) error {
 	failures := make([]error, len(items))
 	var running sync.WaitGroup
 	for i, item := range items {
-		running.Add(1)
-		go func() {
-			defer running.Done()
+		running.Go(func() {
 			failures[i] = action(item)
-		}()
+		})
 	}
 	running.Wait()
 	return errors.Join(failures...)

@@ -3,6 +3,7 @@ package grapevinetest
 import (
 	"context"
 	"crypto/sha256"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -82,8 +83,8 @@ func (c timedConnection) stamp(signed *peer.SignedProposal, timestamp time.Time)
 		}
 	}
 	channelHeader.Timestamp = timestamppb.New(timestamp)
-	for i := len(messages) - 1; i >= 0; i-- {
-		if *fields[i], err = proto.Marshal(messages[i]); err != nil {
+	for i, message := range slices.Backward(messages) {
+		if *fields[i], err = proto.Marshal(message); err != nil {
 			return err
 		}
 	}

@@ -31,7 +31,7 @@ type offers map[string][]version
 func (o offers) apply(call *Call, block uint64, lifetime int) {
 	switch call.Action {
 	case Offer:
-		for _, key := range strings.Fields(call.Account + " " + call.Recipient) {
+		for key := range strings.FieldsSeq(call.Account + " " + call.Recipient) {
 			o[key] = append(o[key], version{fmt.Sprint(call.Amount), block, block + uint64(lifetime) + 1})
 		}
 	case Purge:
@@ -74,7 +74,7 @@ func (o offers) check(call *Call) (kind, evidence string) {
 
 func (c Call) rows() map[string]string {
 	rows := map[string]string{}
-	for _, row := range strings.Fields(c.Answer) {
+	for row := range strings.FieldsSeq(c.Answer) {
 		key, value, _ := strings.Cut(row, "=")
 		rows[key] = value
 	}

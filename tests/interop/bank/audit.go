@@ -173,7 +173,7 @@ func (a *audit) hasSecrets(m *member) error {
 			if err != nil {
 				return err
 			}
-			for _, entry := range strings.Fields(string(answer)) {
+			for entry := range strings.FieldsSeq(string(answer)) {
 				listed[entry] = true
 			}
 		}

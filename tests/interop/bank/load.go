@@ -44,9 +44,7 @@ func (l *load) run(running context.Context, rate int) {
 		}
 		through := l.members[l.random.Intn(len(l.members))]
 		call := l.choose(through)
-		calls.Add(1)
-		go func() {
-			defer calls.Done()
+		calls.Go(func() {
 			err := call()
 			l.mutex.Lock()
 			defer l.mutex.Unlock()
@@ -55,7 +53,7 @@ func (l *load) run(running context.Context, rate int) {
 				l.failures[through]++
 				log.Printf("%s: %v %v", through.name, err, status.Convert(err).Details())
 			}
-		}()
+		})
 	}
 }
 

@@ -47,7 +47,7 @@ type curve struct {
 // readFaults reads lines with a start and an end in Unix time, a tab, and a description.
 func readFaults(file string, origin time.Time) (faults []fault, err error) {
 	text, err := os.ReadFile(file)
-	for _, line := range strings.Split(string(text), "\n") {
+	for line := range strings.SplitSeq(string(text), "\n") {
 		var start, end float64
 		times, what, _ := strings.Cut(line, "\t")
 		if _, err := fmt.Sscan(times, &start, &end); err == nil {
