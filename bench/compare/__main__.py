@@ -6,16 +6,16 @@ import re
 import signal
 import sys
 import tempfile
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Callable, TextIO, TypeVar
+from typing import TextIO
 
 from meter import Figures
 from network import COUCHDB_MODE, IO_THREADS, Kind, Network
 from report import report
 from rows import ROWS, Row
 
-T = TypeVar("T")
 PORTS_OF_A_NETWORK = 2000
 KEYS_OF_A_BLOCK = 5000
 
@@ -74,7 +74,7 @@ def parse() -> argparse.Namespace:
     return options
 
 
-def at_once(networks: list[Network], method: Callable[..., T], *arguments: object) -> list[T]:
+def at_once[T](networks: list[Network], method: Callable[..., T], *arguments: object) -> list[T]:
     with ThreadPoolExecutor(len(networks)) as pool:
         futures = [pool.submit(method, network, *arguments) for network in networks]
     return [future.result() for future in futures]

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the gossip of ten real peers of each program, in the situations of `grapevine simulate --compare`.
 
-Prints a Markdown table after about five minutes. Needs Python 3.10, iproute2, and the right to make a network
+Prints a Markdown table after about five minutes. Needs Python 3.15, iproute2, and the right to make a network
 namespace, whose loopback interface carries all traffic. bench/README.md explains the rows.
 """
 import argparse
