@@ -35,9 +35,10 @@ done
 : "${version:=$(sed -nE 's/^project\(Grapevine VERSION ([^ ]+).*/\1/p' "$root/CMakeLists.txt")}"
 
 # The library is compiled in a copy, so that the sources stay as they are and several runs can overlap.
+# The compiler of TypeScript is an optional package for each platform.
 mkdir -p "$work/build" "$work/main"
 cp -r "$here"/{.npmrc,package.json,package-lock.json,tsconfig.json,src} "$work/build"
-npm ci --prefix "$work/build" --include=dev --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error >&2
+npm ci --prefix "$work/build" --include=dev --include=optional --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error >&2
 "$work/build/node_modules/.bin/tsc" --project "$work/build" --outDir "$work/main/dist" >&2
 cp "$here"/{README.md,package.json} "$root/LICENSE" "$work/main"
 

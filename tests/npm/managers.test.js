@@ -13,12 +13,12 @@ const file = 'grapevine-fabric-1.2.3.tgz';
 const YARN_CACHE_FOLDER = fs.mkdtempSync(path.join(os.tmpdir(), 'yarn'));
 // These managers ignore npm's lock files and its date, so they are given the locked version of each library.
 const { packages } = JSON.parse(fs.readFileSync(`${process.env.SOURCES}/packaging/npm/package-lock.json`, 'utf8'));
-const resolutions = Object.fromEntries(Object.entries(packages).filter(([place]) => place)
+const resolutions = Object.fromEntries(Object.entries(packages).filter(([place, { dev }]) => place && !dev)
   .map(([place, { version }]) => [place.replaceAll('node_modules/', ''), version]));
 
 for (const [manager, command, settings] of [
-  ['pnpm@10.34.10', 'pnpm', {}],
-  ['yarn@1.22.22', 'yarn', { YARN_REGISTRY: registry, YARN_CACHE_FOLDER }],
+  ['pnpm@12.31.0', 'pnpm', {}],
+  ['yarn@1.22.22', 'yarn', { YARN_REGISTRY: registry, YARN_CACHE_FOLDER, YARN_IGNORE_SCRIPTS: 'true' }],
   ['@yarnpkg/cli-dist@4.19.0', 'yarn', { YARN_NPM_REGISTRY_SERVER: registry, YARN_ENABLE_TELEMETRY: '0' }],
 ]) {
   test(`${manager} installs the command and the library`, () => {
@@ -28,6 +28,8 @@ for (const [manager, command, settings] of [
     fs.copyFileSync(path.join(process.env.PACKAGES, file), path.join(cwd, file));
     fs.writeFileSync(path.join(cwd, 'use.js'), "console.log('start is a', typeof require('grapevine-fabric').start);");
     fs.writeFileSync(path.join(cwd, 'package.json'), JSON.stringify({ private: true, resolutions, scripts: { use: 'grapevine --version && node use.js' } }));
+    // pnpm has its own file for the versions, and fails until that says which install scripts may run.
+    fs.writeFileSync(path.join(cwd, 'pnpm-workspace.yaml'), JSON.stringify({ overrides: resolutions, allowBuilds: { pkcs11js: false, protobufjs: false } }));
     run('add', '-D', `./${file}`);
     assert.match(run('run', 'use'), /^grapevine \d[^]*^start is a function/m);
   });

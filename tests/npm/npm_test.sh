@@ -8,7 +8,9 @@ trap 'rm -rf "$work"' EXIT
 export SOURCES PACKAGES="$work/packed files" TMPDIR=$work/tmp
 export npm_config_prefer_offline=true npm_config_audit=false npm_config_fund=false npm_config_loglevel=error
 export npm_config_ignore_scripts=true npm_config_update_notifier=false
-export npm_config_before=2026-12-26 # The tutorial has no lock file, so later releases of its libraries are left out.
+export npm_config_before=2027-01-08 # The tutorial has no lock file, so later releases of its libraries are left out.
+# Without Node.js's headers, npm skips the client's optional PKCS #11 module.
+export npm_package_config_node_gyp_nodedir=$work/none
 unset GRAPEVINE_PROGRAM
 mkdir -p "$TMPDIR" "$PACKAGES" "$work/assets" "$work/top/bin" "$work/top/licenses"
 
@@ -25,4 +27,4 @@ cd "$work/assets"
 npm install --no-save "$PACKAGES"/grapevine-fabric-*.tgz
 npm test
 for file in command library retries lifetime builds managers starter; do node --test-reporter=spec "test/$file.test.js"; done
-npm_config_ignore_scripts=false npm_config_omit=optional PATH=$work/top/bin:$PATH node --test-reporter=spec test/tutorial.test.js
+npm_config_ignore_scripts=false PATH=$work/top/bin:$PATH node --test-reporter=spec test/tutorial.test.js

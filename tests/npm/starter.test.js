@@ -9,7 +9,7 @@ const { test } = require('node:test');
 
 test('the npm command writes a project whose test passes quietly, and whose errors name a line of TypeScript', () => {
   const cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'starter '));
-  const commands = 'exec 2>&1; "$0" dev new assets; cd assets; npm test --ignore-scripts=false --omit=optional';
+  const commands = 'exec 2>&1; "$0" dev new assets; cd assets; npm test --ignore-scripts=false';
   const { status, stdout } = spawnSync('bash', ['-ec', commands, path.resolve('node_modules/.bin/grapevine')], { cwd, encoding: 'utf8' });
   assert.equal(status, 0, stdout);
   assert.match(stdout, /pass 5/);

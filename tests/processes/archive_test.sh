@@ -4,7 +4,7 @@
 # `dev new`, from the archive and from the npm package beside it, which is made if it is missing.
 #   archive_test.sh ARCHIVE
 # On x86-64 the arm64 archive runs under qemu-user. Not in the test suite, which builds no archive. Needs the packages
-# that scripts/test.sh installs, and Go 1.23 or later.
+# that scripts/test.sh installs, and Go 1.27 or later.
 set -euo pipefail
 source=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
@@ -101,7 +101,9 @@ node_pid=''
 if [ ! -d emulated ]; then
   printf '\n== Three commands lead to a passing test.\n'
   for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
-  export npm_config_prefer_offline=true npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_omit=optional
+  export npm_config_prefer_offline=true npm_config_audit=false npm_config_fund=false npm_config_loglevel=error
+  # Without Node.js's headers, npm skips the client's optional PKCS #11 module.
+  export npm_package_config_node_gyp_nodedir=$PWD/none
   test_starters() { # test_starters COMMAND...
     for language in typescript javascript go; do
       "$@" dev new $language --language $language
