@@ -107,12 +107,8 @@ void ExpectVerdictsOfGo(const nlohmann::json& report) {
 }
 
 // Other releases have other rules (docs/protocol/identities.md#earlier-releases-of-go).
-bool IsReferenceGo(std::string_view version) {
-  constexpr std::string_view kSeries = "go1.26.";
-  if (!version.starts_with(kSeries)) return false;
-  version.remove_prefix(kSeries.size());
-  return base::ParseNumber<int>(version.substr(0, version.find_first_not_of("0123456789"))).value_or(0) >= 4;
-}
+// The command go downloads this one.
+constexpr std::string_view kReferenceGo = "go1.26.8";
 
 TEST(GoX509Oracle, AgreesOnCertificatesChainsAndLists) {
   constexpr std::uint64_t kCasesOfSeed = 250;
@@ -120,11 +116,10 @@ TEST(GoX509Oracle, AgreesOnCertificatesChainsAndLists) {
   const std::string output = scratch.path() / "output";
   const std::string oracle = scratch.path() / "oracle";
   const auto run = [&](const std::string& command) { return std::system((command + " >'" + output + "'").c_str()); };
-  if (run("go env GOVERSION") != 0 || !IsReferenceGo(grapevine::testing::WholeFile(output))) {
-    GTEST_SKIP() << "the command go is not Go 1.26.4 or a later 1.26";
-  }
-  ASSERT_EQ(run(fmt::format("cd '{}' && GO111MODULE=on GOFLAGS= CGO_ENABLED=0 go build -buildvcs=false -o '{}'",
-                            (grapevine::testing::SourceFolder() / "tests/oracles/x509").string(), oracle)),
+  if (run("command -v go") != 0) GTEST_SKIP() << "Go is not installed";
+  ASSERT_EQ(run(fmt::format(
+                "cd '{}' && GOTOOLCHAIN={} GO111MODULE=on GOFLAGS= CGO_ENABLED=0 go build -buildvcs=false -o '{}'",
+                (grapevine::testing::SourceFolder() / "tests/oracles/x509").string(), kReferenceGo, oracle)),
             0);
   for (const std::uint64_t seed : grapevine::testing::Seeds(grapevine::testing::Quick() ? 1 : 4)) {
     ASSERT_EQ(run(fmt::format("GODEBUG= '{}' {} {}", oracle, seed * kCasesOfSeed, kCasesOfSeed)), 0);
