@@ -32,6 +32,7 @@ struct Member {
   base::Bytes alive{};
   base::Bytes state_info{};
   bool is_self = false;
+  std::uint64_t incarnation = 0;  // Each start of the peer has another.
 };
 
 // What services say of unknown channels while the peer has yet to open some.

@@ -328,6 +328,33 @@ TEST(GatewayLag, APeerMustTellItsHeightIfNoRecentValidTransactionIsKnown) {
   }
 }
 
+TEST(GatewayLag, APeerThatHasRestartedMustProveItsHeightAgain) {
+  for (const bool is_announced : {false, true}) {
+    LaggingEndorserWorld world;
+    const std::string request = world.EndorseRequest({"Org2MSP"});
+    const auto first = world.Call("Evaluate", request);
+    world.CatchUp();
+    ASSERT_EQ(first->code(), StatusCode::kOk);
+    if (is_announced) world.members.members.back().height = world.chain.height();
+
+    ++world.members.members.back().incarnation;
+    world.Settle();
+    EXPECT_EQ(world.CallFor(5s, "Evaluate", request)->code(), StatusCode::kUnavailable);
+    world.question.reset();
+    const auto later = world.Call("Evaluate", request);
+    world.CatchUp();
+    EXPECT_EQ(later->code(), StatusCode::kOk);
+  }
+}
+
+TEST(GatewayLag, NoPeerIsAskedForTheStatusOfAConfigurationUpdate) {
+  LaggingEndorserWorld world;
+  world.chain.Add(Validated(world.blocks.genesis()));
+  world.other.height = world.chain.height();
+  EXPECT_EQ(world.CallFor(1s, "Evaluate", world.EndorseRequest({"Org2MSP"}))->code(), StatusCode::kOk);
+  EXPECT_EQ(world.question, nullptr);
+}
+
 TEST(GatewayLag, AnOverduePeerThatHasCaughtUpAnswersAllConcurrentCalls) {
   LaggingEndorserWorld world;
   const std::string request = world.EndorseRequest({"Org2MSP"});

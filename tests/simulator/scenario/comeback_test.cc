@@ -71,6 +71,15 @@ TEST(Comeback, APeerThatHasMovedGetsPushesOnItsNewStream) {
   }
 }
 
+// Calls keep the connection to the earlier machine busy, and pings would end it only after 80 s.
+TEST(Comeback, TheGatewayReachesTheOnlyEndorserSoonAfterItHasMoved) {
+  const auto scenario = ReadScenario(
+      "organizations: {org1: 1, org2: 1}\nblocks: 1\nevents: [{at: 5s, move: peer0.org2, for: 1s}]\n"
+      "applications: {every: 500ms, for: 20s, slow: 0%, hasty: 0%, calls: [open]}\nexpect: {failedCalls: 15}",
+      "");
+  ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
+}
+
 // The moved peer's sibling goes on relaying its alive messages, so the peer behind the firewall never misses one.
 TEST(Comeback, APeerThatCannotBeDialledReplacesItsStreamToAMovedMember) {
   const auto scenario = ReadScenario(

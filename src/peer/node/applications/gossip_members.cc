@@ -31,7 +31,8 @@ services::Member GossipMembers::Describe(const membership::Member& member) const
           .endpoint = member.peer.endpoint,
           .external_endpoint = member.peer.external_endpoint,
           .alive = member.envelope.WithoutSecret().encoded(),
-          .is_self = member.peer.pki_id == gossip_.Self().pki_id};
+          .is_self = member.peer.pki_id == gossip_.Self().pki_id,
+          .incarnation = member.timestamp.incarnation};
 }
 
 // Applications get the signed message, too: before there is one that says where this peer is, it is hidden from them.

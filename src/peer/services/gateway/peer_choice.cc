@@ -30,12 +30,13 @@ Member TakeSelf(const Members& known, std::vector<Member>& members) {
   return self == everybody.end() ? Member() : std::move(*self);
 }
 
-MemberList ListMembers(const GatewayContext& context, const GatewayChannel& channel) {
+MemberList ListMembers(GatewayContext& context, GatewayChannel& channel) {
   MemberList list;
   list.others = context.members.OfChannel(channel.view.config()->channel_id());
   list.self = TakeSelf(context.members, list.others);
-  if (channel.is_behind()) {
-    for (Member& member : list.others) member.height = channel.progress.HeightOf(member);
+  for (Member& member : list.others) {
+    if (channel.progress.See(member)) context.peers.NoteRestart(AddressOf(member));
+    if (channel.is_behind()) member.height = channel.progress.HeightOf(member);
   }
   list.self.organization = context.identity.msp->id();
   list.self.identity = context.identity.identity;

@@ -27,12 +27,16 @@ class PeerConnections::Peer {
   }
 
   base::Handle Call(Request request, std::move_only_function<void(Answer)> done) {
+    if (may_lead_nowhere_ && channel_.is_connected() && channel_.IsSilent()) {
+      channel_.Close({base::ErrorCode::kUnavailable, "the peer has restarted"});
+    }
     CheckAgain();
     base::CallOptions options;
     options.metadata = std::move(request.headers);
     if (request.deadline) options.timeout = std::max(*request.deadline - executor().Now(), base::Duration(1));
     return channel_.Ask(request.method, std::move(request.message), std::move(options),
                         [this, done = std::move(done)](Answer answer) mutable {
+                          if (answer && answer->status.ok()) may_lead_nowhere_ = false;
                           if (!answer && !std::exchange(has_warned_, true)) {
                             owner_.environment_.log.Warn("calls of applications do not reach {}: {}", address_.endpoint,
                                                          answer.error().message);
@@ -42,6 +46,7 @@ class PeerConnections::Peer {
   }
 
   bool IsAvoided() const { return channel_.IsSilent(); }
+  void NoteRestart() { may_lead_nowhere_ = true; }
 
  private:
   base::Executor& executor() const { return owner_.environment_.executor; }
@@ -56,6 +61,7 @@ class PeerConnections::Peer {
           }
           checked_at_ = executor().Now();
           has_warned_ = false;
+          may_lead_nowhere_ = false;
           done(std::move(connection));
         });
   }
@@ -71,7 +77,8 @@ class PeerConnections::Peer {
   PeerConnections& owner_;
   const PeerAddress address_;
   base::SteadyTime checked_at_{};
-  bool has_warned_ = false;  // of the last failure, which may concern many calls
+  bool has_warned_ = false;        // of the last failure, which may concern many calls
+  bool may_lead_nowhere_ = false;  // The connection may be one to the peer's previous process.
   base::ClientChannel channel_;
 };
 
@@ -90,6 +97,10 @@ base::Handle PeerConnections::Call(const PeerAddress& address, Request request,
 bool PeerConnections::IsAvoided(const PeerAddress& address) const {
   const auto found = peers_.find(address);
   return found != peers_.end() && found->second->IsAvoided();
+}
+
+void PeerConnections::NoteRestart(const PeerAddress& address) {
+  if (const auto found = peers_.find(address); found != peers_.end()) found->second->NoteRestart();
 }
 
 }  // namespace grapevine::services

@@ -57,6 +57,9 @@ class PeerConnections {
   base::Handle Call(const PeerAddress& address, Request request, std::move_only_function<void(Answer)> done);
   // Returns whether the peer is silent or unreachable, so that others are the better choice.
   bool IsAvoided(const PeerAddress& address) const;
+  // A peer that has restarted on another machine has reset no connection. If this one is silent before it has given
+  // another answer, the next call replaces it, and its open calls fail.
+  void NoteRestart(const PeerAddress& address);
 
  private:
   class Peer;

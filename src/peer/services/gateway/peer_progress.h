@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "base/transport.h"
 #include "services/gateway/commit_watch.h"
@@ -22,10 +24,22 @@ class PeerProgress {
     transaction_ = transaction;
     confirmed_.clear();  // nobody has said so much yet
   }
+  // Returns whether the peer has restarted since it was last seen. It may then have an older copy of its ledger, so its
+  // earlier heights no longer count.
+  bool See(const Member& peer) {
+    Process& process = processes_.try_emplace(peer.endpoint, Process{.incarnation = peer.incarnation}).first->second;
+    if (process.earlier_height != peer.height) process.earlier_height.reset();
+    if (std::exchange(process.incarnation, peer.incarnation) == peer.incarnation) return false;
+    process.earlier_height = peer.height;
+    confirmed_.erase(peer.endpoint);
+    return true;
+  }
   // Returns the higher of the peer's announced height and the height that its answers confirm.
   std::uint64_t HeightOf(const Member& peer) const {
     const auto confirmed = confirmed_.find(peer.endpoint);
-    return std::max(peer.height, confirmed == confirmed_.end() ? 0 : confirmed->second);
+    const auto process = processes_.find(peer.endpoint);
+    const bool is_outdated = process != processes_.end() && process->second.earlier_height.has_value();
+    return std::max(is_outdated ? 0 : peer.height, confirmed == confirmed_.end() ? 0 : confirmed->second);
   }
   bool IsBehind(const Member& peer) const { return HeightOf(peer) < height_; }
   // A peer that has committed this transaction is not behind. The id is empty if no such transaction is known.
@@ -35,6 +49,10 @@ class PeerProgress {
     std::uint64_t& confirmed = confirmed_[peer];
     confirmed = std::max(confirmed, height);
     missed_.erase(peer);
+    if (const auto process = processes_.find(peer);
+        process != processes_.end() && process->second.earlier_height <= height) {
+      process->second.earlier_height.reset();
+    }
   }
   // Notes that the peer has not reached `height` in time. It is overdue until it has, or confirms another in time.
   void Missed(const base::Endpoint& peer, std::uint64_t height) { missed_[peer] = height; }
@@ -44,10 +62,16 @@ class PeerProgress {
   }
 
  private:
+  struct Process {
+    std::uint64_t incarnation = 0;
+    std::optional<std::uint64_t> earlier_height{};  // The announced height may still be that of the previous process.
+  };
+
   std::uint64_t height_ = 0;
   std::string transaction_;
   std::map<base::Endpoint, std::uint64_t> confirmed_;
   std::map<base::Endpoint, std::uint64_t> missed_;
+  std::map<base::Endpoint, Process> processes_;
 };
 
 }  // namespace grapevine::services

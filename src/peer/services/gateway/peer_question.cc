@@ -38,7 +38,8 @@ PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, con
 // valid transaction's id is certain to be in no earlier block. Where the search ends early, the height itself counts.
 void PeerQuestion::FindNewestCommit(std::uint64_t height, std::uint64_t lowest) {
   if (height <= std::max(known_height_, channel_.progress.height())) return LetCatchUp();
-  if (height <= lowest) {
+  // Fabric does not answer a waiting question for the status of a configuration update, whose header has no id.
+  if (height <= lowest || height - 1 == channel_.view.config_number()) {
     channel_.progress.Told({}, {.block = height - 1});
     return LetCatchUp();
   }
