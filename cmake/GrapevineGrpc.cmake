@@ -7,6 +7,8 @@ if(NOT GRAPEVINE_GRPC_FLAGS)
 endif()
 if(GRAPEVINE_GRPC_FLAGS)
   add_library(grapevine_grpc INTERFACE IMPORTED)
+  # Debian 12's Abseil includes <ciso646>, which the standard library answers with a #warning.
+  target_compile_options(grapevine_grpc INTERFACE -Wno-cpp)
   foreach(flag ${GRAPEVINE_GRPC_FLAGS})
     if(flag MATCHES "^-(l|L|Wl,)")
       target_link_libraries(grapevine_grpc INTERFACE ${flag})

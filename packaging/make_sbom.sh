@@ -15,7 +15,8 @@ system=$1
 packages=("${@:2}")
 if [ "$1" = --program ]; then
   system=/
-  owners=$(debian_ldd "$2" | grep -oP '/\S+(?= \(0x)' | xargs realpath | while read -r file; do
+  owners=$(debian_ldd "$2" | grep -oP '/\S+(?= \(0x)' | while read -r file; do
+    file=$(realpath "${file%/*}")/${file##*/}
     dpkg-query -S "$file" 2> /dev/null || dpkg-query -S "${file#/usr}"
   done | grep -v '^diversion' | cut -d: -f1)
   mapfile -t packages <<< "$owners"

@@ -27,8 +27,10 @@ libc=$(ldd "$program" | awk '$1 == "libc.so.6" {print $3}')
 tools=(/bin/bash /bin/busybox "${libc%/*}"/{libdl.so.2,libpthread.so.0,librt.so.1})
 mapfile -t files < <({ printf '%s\n' "${tools[@]}"; debian_ldd "$program" "${tools[@]}" | grep -oP '/\S+(?= \(0x)'; } | sort -u)
 for file in "${files[@]}"; do
-  install -D "$file" "$root$file"
   real=$(realpath "$file")
+  # An installation of GCC may also have redirected Debian's link.
+  [[ $file != */libstdc++.so.6 ]] || real=$(dpkg-query -L libstdc++6 | grep '/libstdc++\.so\.6\.[0-9.]*$')
+  install -D "$real" "$root$file"
   dpkg-query -S "$real" 2> /dev/null || dpkg-query -S "${real#/usr}"
 done | cut -d: -f1 | sort -u > "$work/packages"
 # Operators start the peer as the last command of `sh -c`. Bash replaces itself by that command; BusyBox would stay

@@ -15,6 +15,7 @@ for file in usr/share/grapevine/core.yaml etc/default/grapevine lib/systemd/syst
   [ -s "$work/$file" ] || fail "$file is missing"
 done
 
+grep -q '"name": "libstdc++6"' "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "the bill of materials lacks libstdc++"
 grep -q '"name": "libssl.*"purl": "pkg:deb/' "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "the bill of materials lacks OpenSSL"
 for sign in '"type": "operating-system"' 'SrcName", "value": "openssl"'; do
   grep -qF "$sign" "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "Trivy needs $sign in the bill of materials"

@@ -184,8 +184,8 @@ base::Error RemoteBlocks::ExplainMissing(std::uint64_t number, base::Error refus
 
 Result<void> RemoteBlocks::ReadRange(const RemoteRange& range, const Visitor& visit) const {
   if (range.first > range.last) return {};
-  const auto stream =
-      Stream::Open(*this, range.with_private_data ? methods::kDeliverWithPrivateData : method(), {SeekOfRange(range)});
+  const std::vector<::orderer::SeekInfo> seeks = {SeekOfRange(range)};
+  const auto stream = Stream::Open(*this, range.with_private_data ? methods::kDeliverWithPrivateData : method(), seeks);
   if (!stream) return std::unexpected(stream.error());
   for (std::uint64_t number = range.first;; ++number) {
     const auto block = (*stream)->NextBlock(range.waits ? Waiter::kForever : PeerClient::kCallTimeout);
