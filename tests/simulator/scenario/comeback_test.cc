@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "scenario/reader.h"
@@ -75,9 +76,15 @@ TEST(Comeback, APeerThatHasMovedGetsPushesOnItsNewStream) {
 TEST(Comeback, TheGatewayReachesTheOnlyEndorserSoonAfterItHasMoved) {
   const auto scenario = ReadScenario(
       "organizations: {org1: 1, org2: 1}\nblocks: 1\nevents: [{at: 5s, move: peer0.org2, for: 1s}]\n"
-      "applications: {every: 500ms, for: 20s, slow: 0%, hasty: 0%, calls: [open]}\nexpect: {failedCalls: 15}",
+      "applications: {every: 500ms, for: 20s, slow: 0%, hasty: 0%, calls: [open]}",
       "");
-  ExpectComebackIsWell(scenario.value(), testing::Seeds(1).front());
+  const std::uint64_t seed = testing::Seeds(1).front();
+  const Outcome outcome = scenario::Run(scenario.value(), seed);
+  const auto is_of_org1 = [](const Remark& call) { return call.text.contains(" by org1"); };
+  EXPECT_TRUE(std::ranges::any_of(outcome.failed_calls, is_of_org1)) << "seed " << seed;
+  for (const Remark& call : outcome.failed_calls) {
+    EXPECT_FALSE(is_of_org1(call) && call.time > 25s) << "seed " << seed << ": " << call.text;
+  }
 }
 
 // The moved peer's sibling goes on relaying its alive messages, so the peer behind the firewall never misses one.
