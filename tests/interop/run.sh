@@ -82,7 +82,7 @@ fi
 
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=6 FABRIC_NET_PEERS="peer0.org1 peer1.org1 peer0.org2"
-export npm_config_before=2026-12-26 # The sample applications have no lock files, so later releases of their libraries are left out.
+export npm_config_before=2027-01-08 # The sample applications have no lock files, so later releases of their libraries are left out.
 . "$INTEROP/network/common.sh"
 . "$INTEROP/network/line.sh"
 . "$INTEROP/checks.sh"
