@@ -427,6 +427,8 @@ TEST(CustodyTest, AValueWithALaterPolicyArrivesAfterASnapshot) {
 TEST(CustodyTest, ADuplicateKeepsNoPurgedOrExpiredValue) {
   for (const char* sequence : {
            "endorse 0 +a+b; endorse 0 !a; duplicate 0 1",
+           "write 2 +b; endorse 1 !b; duplicate 1 1",
+           "write 0 +a+b; check; endorse 0 !a; duplicate 0 1",
            "write 0 +x; blocks 0 1; duplicate 0; blocks 0 1",
            "write 0 +x; blocks 0 1; duplicate 0; snapshot 0; join-snapshot 0; blocks 0 1",
            // The duplicate lacks its other key until that is purged too.
@@ -438,6 +440,11 @@ TEST(CustodyTest, ADuplicateKeepsNoPurgedOrExpiredValue) {
        }) {
     EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
   }
+}
+
+// The endorser no longer answers, so another peer is asked for the duplicate's set first.
+TEST(CustodyTest, ADuplicatesSetCompletesTheFirstTransaction) {
+  EXPECT_EQ(Play(MakeSimulatedPeers, "endorse 1 +a; join 1 1; duplicate 0"), "");
 }
 
 TEST(CustodyTest, AnUncommittedSetLosesAPurgedKeyAfterAnHour) {

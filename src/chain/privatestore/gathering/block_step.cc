@@ -156,14 +156,16 @@ Result<void> BlockStep::Look(std::uint64_t number) {
   GRAPEVINE_TRY(LoadWaiting(number));
   if (job_.chain.IsPublic(number) && imported_.empty()) return RemoveStrays(number);
   GRAPEVINE_ASSIGN(const auto& block, ReadParsed(job_.chain, number));
-  std::vector<std::pair<SetPlace, CommittedSet>> duplicates;  // These wait for the block's purges.
+  // An invalid transaction may repeat an earlier one, so its sets wait until the block's purges have reached that one.
+  const std::vector<KeyPurge> purges = FindPurges(block);
+  std::vector<std::pair<SetPlace, CommittedSet>> postponed;
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {
     const validation::Transaction& transaction = block.transactions[i];
     for (const CommittedSet& set : FindCommittedSets(transaction)) {
       const SetPlace place{number, i, std::string(set.chaincode), std::string(set.collection)};
       if (set.key_hashes.empty() || !settled_.insert(place).second) continue;
-      if (!IsValid(block, i) && names_.contains({std::string(transaction.id), place.chaincode, place.collection})) {
-        duplicates.emplace_back(place, set);
+      if (!IsValid(block, i) && !purges.empty()) {
+        postponed.emplace_back(place, set);
       } else if (auto looked = LookAt(block, set, place); !looked) {
         return looked;
       }
@@ -174,11 +176,11 @@ Result<void> BlockStep::Look(std::uint64_t number) {
   }
   Result<void> done = Write();
   if (done) done = RemoveStrays(number);
-  if (done) done = store_.Purge(FindPurges(block));
-  for (const auto& [place, set] : duplicates) {
+  if (done) done = store_.Purge(purges);
+  for (const auto& [place, set] : postponed) {
     if (done) done = LookAt(block, set, place);
   }
-  return done && !duplicates.empty() ? store_.Write() : done;
+  return done && !postponed.empty() ? store_.Write() : done;
 }
 
 Result<void> BlockStep::LookAt(const validation::ParsedBlock& block, const CommittedSet& set, const SetPlace& place) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "base/ascii.h"
@@ -366,6 +367,15 @@ Result<std::vector<bool>> Gatherer::Complete(committer::StateView& chain, std::s
     GRAPEVINE_ASSIGN(const auto& receipt, BlockStep(job).Receive(set.wanted.place, set.rwset));
     right.push_back(receipt == BlockStep::Receipt::kWhole);
     if (receipt == BlockStep::Receipt::kPartial) partial_.push_back(set.wanted.place);
+    // A duplicate's set can arrive before that of the first transaction with its id, whose keys queries need.
+    if (set.wanted.is_valid) continue;
+    SetPlace first = set.wanted.place;
+    if (const auto found = chain.FindTransaction(set.wanted.tx_id))
+      std::tie(first.block, first.transaction) = std::pair(found->block, found->index);
+    if (first == set.wanted.place) continue;
+    places.insert(first);
+    GRAPEVINE_TRY(store_.Write());
+    GRAPEVINE_TRY(BlockStep(job).Receive(first, set.rwset));
   }
   GRAPEVINE_TRY(sets.empty() ? Result<void>() : store_.Write());
   return right;
