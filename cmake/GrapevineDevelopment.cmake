@@ -51,6 +51,10 @@ if(GRAPEVINE_SANITIZE)
   add_compile_options(-fsanitize=${GRAPEVINE_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${GRAPEVINE_SANITIZE})
 endif()
+if(GRAPEVINE_SANITIZE MATCHES thread)
+  # With this macro, Protobuf's maps get another layout than they have in Debian's library.
+  add_compile_options(-U__SANITIZE_THREAD__)
+endif()
 if(GRAPEVINE_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_GENERATOR STREQUAL "Ninja")
   # Ninja compiles in the build folder, so the path can be the same in every checkout. ccache 4.7 notices a change of
   # the list only under this older name of the option.
