@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -64,7 +65,10 @@ class ValidatedChain final : public committer::ChannelView {
                                    {{}, std::string(msp::TransactionData(view.transactions[0]).value()), {}});
       state.Apply(changes);
     }
-    blocks_.emplace_back(std::move(block));
+    {
+      const std::scoped_lock lock(blocks_mutex_);
+      blocks_.emplace_back(std::move(block));
+    }
     if (!is_grouping_) BeginAt(first_block());
   }
   // Shows the blocks that `add` adds in one growth.
@@ -82,7 +86,11 @@ class ValidatedChain final : public committer::ChannelView {
     ++reads_;
     return std::make_unique<View>(*this);
   }
-  const base::Bytes& block(std::uint64_t number) const { return blocks_.at(number); }
+  // A worker may call this while a test adds blocks.
+  const base::Bytes& block(std::uint64_t number) const {
+    const std::scoped_lock lock(blocks_mutex_);
+    return blocks_.at(number);
+  }
   std::uint64_t size() const { return blocks_.size(); }  // It includes the blocks of an unfinished Group.
   std::size_t reads() const { return reads_; }
 
@@ -101,14 +109,16 @@ class ValidatedChain final : public committer::ChannelView {
   }
 
  private:
+  // A real worker may read its blocks. Its state and Freeze follow the chain, so they need simulated workers.
   class View final : public committer::testing::EmptyState {
    public:
-    explicit View(const ValidatedChain& chain) : chain_(chain), height_(chain.height()) {
+    explicit View(const ValidatedChain& chain)
+        : chain_(chain), height_(chain.height()), first_block_(chain.first_block()) {
       memory = state::MemoryState(static_cast<const state::StateReader&>(chain.state.memory));
     }
 
     std::uint64_t height() const override { return height_; }
-    std::uint64_t first_block() const override { return chain_.first_block(); }
+    std::uint64_t first_block() const override { return first_block_; }
     base::Result<std::shared_ptr<const committer::StateView>> Freeze() const override {
       return std::make_shared<const View>(chain_);
     }
@@ -154,9 +164,11 @@ class ValidatedChain final : public committer::ChannelView {
 
     const ValidatedChain& chain_;
     std::uint64_t height_;
+    std::uint64_t first_block_;
   };
 
   base::Executor& executor_;
+  mutable std::mutex blocks_mutex_;
   std::deque<base::Bytes> blocks_;
   msp::ChannelConfigPtr config_;
   std::uint64_t config_number_ = 0;
