@@ -113,6 +113,17 @@ TEST_F(CallLogTest, AProposalGetsOneLineUnlessItReachesABlockSoon) {
   EXPECT_EQ(Details(2)["state"], "undone");
 }
 
+TEST_F(CallLogTest, AnEndorsementThatDiffersAfterTheBlockLeavesTheCallValid) {
+  Execute("one", "1", Writing("count 1"));
+  auto ended = log_.BeginAtPeer("two", ProposalOf("1"));
+  log_.Committed(IdOf("1"), 7, 0, false);
+  ended(std::make_shared<const Ran>(Writing("count 2")));
+  EXPECT_EQ(Details(0)["state"], "valid");
+  EXPECT_FALSE(Details(0).contains("error"));
+  EXPECT_EQ(Details(0)["differences"][0]["second"], "'count 2'");
+  EXPECT_THAT(Told(), HasSubstr("committed, but the endorsements differ"));
+}
+
 TEST_F(CallLogTest, WithoutSuccessesOnlyFailuresAreToldAndEachOnce) {
   CallLog quiet(executor_, terminal_, {.shows_successes = false});
   for (const char* error : {"", "too low"}) {

@@ -30,6 +30,7 @@ constexpr std::size_t kMaxOutputBytes = 8000;  // of a call at one peer
 constexpr std::size_t kMaxOutputLineBytes = 500;
 constexpr std::size_t kCallsWithOutput = 32;                      // Only so many of the newest calls get further lines.
 constexpr base::Duration kOutputDelay = std::chrono::seconds(5);  // Lines and the response take different ways.
+constexpr std::string_view kEndorsementsDiffer = "the endorsements differ";
 
 // Returns the first request whose answer the chaincode has not waited for. Iterators are often closed in that way, and
 // no harm comes of it.
@@ -171,6 +172,13 @@ void CallLog::Recount(LoggedCall& call) {
 
 // ---- The steps of a call
 
+// This is the only place that changes a call's state. While the call has a block, that block's verdict stands.
+void CallLog::Enter(LoggedCall& call, CallState state) {
+  if (!call.block) call.state = state;
+  if (state == CallState::kFailed || state == CallState::kInvalid) call.is_notable = true;
+  Touch(call);
+}
+
 CallLog::GatewayEnded CallLog::BeginAtGateway(CallKind kind, const base::Bytes& signed_proposal) {
   if (endorsement::IsSystemChaincode(endorsement::TargetOf(signed_proposal).chaincode)) return nullptr;
   // A gateway may pass the call on to another one.
@@ -221,7 +229,6 @@ void CallLog::Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr
   }
   Succeeded(*call, ended.peer, std::move(execution));
   if (call->state != CallState::kRunning || call->is_at_gateway) return;
-  call->state = CallState::kEndorsed;
   AwaitSubmit(call);
 }
 
@@ -250,10 +257,10 @@ void CallLog::Succeeded(LoggedCall& call, const std::string& peer, std::shared_p
         fmt::format("{} (a guess from the values; --check tests it)", DescribeCause(call.differences.guess));
   }
   call.other_peer = peer;
-  call.is_notable = true;
-  call.state = CallState::kFailed;
-  call.error = "the endorsements differ";
-  Tell(call, "failed: " + call.error, DifferenceLines(call.differences, call.peer, peer));
+  Enter(call, CallState::kFailed);
+  if (!call.block) call.error = kEndorsementsDiffer;
+  Tell(call, fmt::format("{} {}", call.block ? "committed, but" : "failed:", kEndorsementsDiffer),
+       DifferenceLines(call.differences, call.peer, peer));
 }
 
 void CallLog::LeftGateway(const CallPtr& call, const base::Status& status) {
@@ -262,11 +269,8 @@ void CallLog::LeftGateway(const CallPtr& call, const base::Status& status) {
   if (!status.ok()) return call->state == CallState::kFailed ? void() : Fail(*call, status.message);
   call->error.clear();
   call->remedy.clear();
-  if (call->kind != CallKind::kQuery) {
-    call->state = CallState::kEndorsed;
-    return AwaitSubmit(call);
-  }
-  call->state = CallState::kAnswered;
+  if (call->kind != CallKind::kQuery) return AwaitSubmit(call);
+  Enter(*call, CallState::kAnswered);
   if (!options_.shows_successes) return;
   const bool writes = call->execution != nullptr && !EffectsOf(*call->execution).writes.empty();
   Tell(*call, writes ? "answered; what a query writes is not stored" : "answered");
@@ -275,8 +279,7 @@ void CallLog::LeftGateway(const CallPtr& call, const base::Status& status) {
 CallLog::GatewayEnded CallLog::BeginSubmit(std::string_view id) {
   CallPtr call = Find(id);
   if (call == nullptr || call->block) return nullptr;
-  call->state = CallState::kSubmitted;
-  Touch(*call);
+  Enter(*call, CallState::kSubmitted);
   return [this, call = std::move(call)](const base::Status& status) {
     // A client that leaves does not take its transaction back.
     if (!status.ok() && status.code != base::StatusCode::kCancelled && !call->block) Fail(*call, status.message);
@@ -294,12 +297,10 @@ std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::ui
   const CallPtr call = Find(id);
   // A transaction that is sent again does not change what became of the first one.
   if (call != nullptr && !call->block) {
+    Enter(*call, code == 0 ? CallState::kValid : CallState::kInvalid);
     call->block = block;
-    call->state = code == 0 ? CallState::kValid : CallState::kInvalid;
     call->error = error;
     call->remedy = remedy;
-    call->is_notable = call->is_notable || code != 0;
-    Touch(*call);
   }
   if (!is_shown) return {};
   return (remedy.empty() ? "" : "; " + remedy) + (call == nullptr ? "" : "  " + CallBrief(*call));
@@ -321,8 +322,7 @@ void CallLog::SetHeight(const std::string& channel, std::uint64_t height) {
   const auto undo = [&](const CallPtr& call) {
     if (call->channel != channel || !call->block || *call->block < height) return;
     call->block.reset();
-    call->state = CallState::kUndone;
-    Touch(*call);
+    Enter(*call, CallState::kUndone);
   };
   std::ranges::for_each(AllCalls(), undo);
 }
@@ -373,15 +373,13 @@ void CallLog::Report(std::string_view id, const check::Finding& finding) {
 // ---- The terminal
 
 void CallLog::Fail(LoggedCall& call, std::string_view error, const std::string& peer) {
-  call.state = CallState::kFailed;
-  call.is_notable = true;
+  Enter(call, CallState::kFailed);
   call.error = ShownError(error, call.id);
   call.remedy = options_.find_correction ? options_.find_correction(call, error) : "";
   if (call.remedy.empty()) call.remedy = FindRemedy(error);
   if (call.remedy.empty() && call.execution != nullptr && !call.execution->error.empty()) {
     call.remedy = FindRemedy(FindRefusedRequest(*call.execution));
   }
-  Touch(call);
   Tell(call, WithRemedyOf(call, fmt::format("failed{}: {}", peer.empty() ? "" : " only at " + peer, call.error)));
 }
 
@@ -410,6 +408,7 @@ void CallLog::WarnOfLateRequest(LoggedCall& call, const std::string& request) {
 }
 
 void CallLog::AwaitSubmit(const CallPtr& call) {
+  Enter(*call, CallState::kEndorsed);
   if (!options_.shows_successes) return;
   unsubmitted_.emplace_back(executor_.Now() + options_.submit_time, call);
   if (unsubmitted_.size() == 1) timer_ = executor_.After(options_.submit_time, [this] { TellUnsubmitted(); });
@@ -422,8 +421,7 @@ void CallLog::TellUnsubmitted() {
     // What writes nothing and is not submitted is the query of a client that does not use the gateway.
     const bool is_query =
         call->kind == CallKind::kProposal && call->execution != nullptr && EffectsOf(*call->execution).writes.empty();
-    if (is_query) call->state = CallState::kAnswered;
-    Touch(*call);
+    if (is_query) Enter(*call, CallState::kAnswered);
     Tell(*call, is_query ? "answered" : "endorsed, and not in a block so far");
   }
   if (unsubmitted_.empty()) return;

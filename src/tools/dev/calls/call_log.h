@@ -119,6 +119,7 @@ class CallLog {
   void Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr<const endorsement::Execution> execution);
   void Succeeded(LoggedCall& call, const std::string& peer, std::shared_ptr<const endorsement::Execution> execution);
   void LeftGateway(const CallPtr& call, const base::Status& status);
+  void Enter(LoggedCall& call, CallState state);
   void Fail(LoggedCall& call, std::string_view error, const std::string& peer = {});
   void Warn(LoggedCall& call, const std::string& text, bool is_shown = true);
   void Retire(const CallPtr& call);
