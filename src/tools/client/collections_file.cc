@@ -4,8 +4,10 @@
 #include <array>
 #include <cctype>
 #include <cstdint>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 
@@ -143,6 +145,36 @@ Result<void> ReadCollection(const ordered_json& described, protos::StaticCollect
   return ReadEndorsementPolicy(members.Find("endorsementPolicy"), collection);
 }
 
+// Fails if an object gives a known key two different values. The last one would silently count, also for
+// memberOnlyRead.
+Result<void> CheckRepeatedKeys(const std::string& text) {
+  using Event = ordered_json::parse_event_t;
+  constexpr std::size_t kDeepestKey = 3;  // The keys of an endorsementPolicy have this depth.
+  struct Level {
+    std::string_view key;  // It is empty in a list, and after an unknown key.
+    std::map<std::string_view, ordered_json> values;
+  };
+  std::array<Level, kDeepestKey + 2> levels;
+  std::string_view repeated;
+  std::ignore = ordered_json::parse(text, [&](int signed_depth, Event event, const ordered_json& value) {
+    const auto depth = static_cast<std::size_t>(signed_depth);
+    if (depth > kDeepestKey) return false;
+    Level& level = levels[depth];
+    if (event == Event::object_start || event == Event::array_start) {
+      levels[depth + 1] = {};
+    } else if (event == Event::key) {
+      const auto known = std::ranges::find(kCollectionKeys, base::ToLower(value.get<std::string>()),
+                                           [](const CollectionKey& key) { return base::ToLower(key.name); });
+      level.key = known == kCollectionKeys.end() ? std::string_view() : known->name;
+    } else if (!level.key.empty() && level.values.try_emplace(level.key, value).first->second != value) {
+      repeated = level.key;
+    }
+    return true;
+  });
+  if (repeated.empty()) return {};
+  return Fail(ErrorCode::kInvalid, "a collection has two different values for {}: remove one", repeated);
+}
+
 }  // namespace
 
 Result<std::string> ParseCollections(std::string text, std::set<std::string>* without_read_rule) {
@@ -156,6 +188,7 @@ Result<std::string> ParseCollections(std::string text, std::set<std::string>* wi
   }
   if (!list.is_array() && !list.is_null())
     return Fail(ErrorCode::kInvalid, "it must be a list of collections: [{{\"name\": ...}}]");
+  GRAPEVINE_TRY(CheckRepeatedKeys(text));
   protos::CollectionConfigPackage package;
   for (const ordered_json& described : list) {
     protos::StaticCollectionConfig& collection = *package.add_config()->mutable_static_collection_config();

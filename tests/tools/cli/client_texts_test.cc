@@ -128,6 +128,22 @@ TEST(CollectionsFile, RefusesAKeyThatResemblesAKnownOne) {
                                      "//": "", "description": "", "note": "", "indexes": [], "members": []}])js"));
 }
 
+TEST(CollectionsFile, RefusesAKeyWithTwoValues) {
+  const auto file = [](const std::string& members) {
+    return R"js([{"name": "a", "policy": "OR('A.member')"}, {"name": "b", "policy": "OR('B.member')", )js" + members +
+           "}]";
+  };
+  for (const auto& [members, key] :
+       {std::pair(R"("memberOnlyRead": true, "memberOnlyRead": false)", "memberOnlyRead"),
+        {R"("blockToLive": 3, "note": [{"blockToLive": 0}], "blocktolive": 0)", "blockToLive"},
+        {R"js("policy": "OR('A.member')")js", "policy"},
+        {R"("endorsementPolicy": {"channelConfigPolicy": "A", "channelConfigPolicy": "B"})", "channelConfigPolicy"},
+        {R"("endorsementPolicy": {"channelConfigPolicy": "A"}, "endorsementPolicy": null)", "endorsementPolicy"}}) {
+    EXPECT_THAT(CollectionsComplaint(file(members)), HasSubstr(fmt::format("two different values for {}:", key)));
+  }
+  EXPECT_TRUE(ParseCollections(file(R"("blockToLive": 3, "blockToLive": 3, "//": "one", "//": [[[["two"]]]])")));
+}
+
 TEST(CollectionsFile, NamesWhatIsWrong) {
   EXPECT_THAT(CollectionsComplaint("[\n{,}]"), HasSubstr("line 2"));
   EXPECT_THAT(CollectionsComplaint("{}"), HasSubstr("a list"));
