@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/environment.h"
+#include "base/settings.h"
 #include "base/transport.h"
 #include "chaincode/chaincodes.h"
 #include "chaincode/config.h"
@@ -37,7 +38,7 @@ class ProposalRun;
 struct EndorserConfig {
   chaincode::ChaincodeConfig keys{};
   // A proposal's timestamp may differ from this peer's clock by at most this much. Zero disables the check.
-  base::Duration time_window = std::chrono::minutes(15);
+  base::Duration time_window = base::kDefaultTimeWindow;
   // This is the kind of state database that the channel's peers use. It decides which queries are supported.
   state::StateDatabase database = state::StateDatabase::kLevelDb;
   ImplicitCollections implicit_collections;

@@ -7,25 +7,25 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/settings.h"
 #include "membership/discovery.h"
 #include "spreading/pull_engine.h"
 
 namespace grapevine::channel {
 
 struct ChannelConfig {
-  base::Duration publish_state_info_interval = std::chrono::seconds(4);  // peer.gossip.publishStateInfoInterval
-  base::Duration request_state_info_interval = std::chrono::seconds(4);  // peer.gossip.requestStateInfoInterval
+  base::Duration publish_state_info_interval = base::GossipKeys().publish_state_info_interval;
+  base::Duration request_state_info_interval = base::GossipKeys().request_state_info_interval;
   // peer.gossip.pullPeerNum. One, if the round is quiet (spreading/rounds.h), the last one was answered, and no state
   // info has come since, or all answers were empty.
-  std::size_t state_info_peers = 3;
-  base::Duration tracker_interval = std::chrono::seconds(5);  // peer.gossip.membershipTrackerInterval
-  std::uint64_t block_window = 10;  // peer.gossip.maxBlockCountToStore: numbers n ... n + window are kept
+  std::size_t state_info_peers = base::GossipKeys().pull_peers;
+  base::Duration tracker_interval = base::GossipKeys().membership_tracker_interval;
+  std::uint64_t block_window = base::GossipKeys().max_blocks_stored;  // numbers n ... n + window are kept
   // The blocks that a ledger lacks are kept beyond the window while it is at most this far behind the newest block;
   // blocks further above its height are not delivered before it comes near.
   std::uint64_t max_uncommitted_blocks = 100;
   spreading::PullConfig pull;  // block pull; its interval x 100 is the time to live of stored blocks
-  base::Duration leader_alive_threshold =
-      std::chrono::seconds(10);  // peer.gossip.election.leaderAliveThreshold: x 10 = leadership messages kept
+  base::Duration leader_alive_threshold = base::kDefaultLeaderAliveThreshold;  // x 10 = leadership messages kept
 
   // Repair: a node that learns of a block that it lacks asks for it itself after a random part of this time, and
   // another peer each time nobody answers.

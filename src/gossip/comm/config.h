@@ -4,20 +4,20 @@
 #include <cstddef>
 
 #include "base/executor.h"
+#include "base/settings.h"
 
 namespace grapevine::comm {
 
 using namespace std::chrono_literals;  // NOLINT: 2s in the defaults below
 
-// Defaults are Fabric's where Fabric has the key, named in the comment.
 struct CommConfig {
-  base::Duration dial_timeout = 3s;  // peer.gossip.dialTimeout: TCP, TLS and HTTP/2
-  base::Duration conn_timeout = 2s;  // peer.gossip.connTimeout: Ping, and each wait of the handshake
-  std::size_t receive_buffer = 20;   // peer.gossip.recvBuffSize: messages received and not yet dispatched, per stream
-  std::size_t send_buffer = 200;     // peer.gossip.sendBuffSize: messages queued per peer (as in the sample core.yaml)
+  base::Duration dial_timeout = base::GossipKeys().dial_timeout;            // TCP, TLS and HTTP/2
+  base::Duration conn_timeout = base::GossipKeys().conn_timeout;            // Ping, and each wait of the handshake
+  std::size_t receive_buffer = base::GossipKeys().receive_buffer_messages;  // not yet dispatched, per stream
+  std::size_t send_buffer = base::GossipKeys().send_buffer_messages;        // queued, per peer
   base::Duration handshake_timeout = 10s;  // fixed in Fabric: the whole stream of Comm::Handshake
   // peer.gossip.aliveExpirationTimeout: how long a member is dialled after its stream has fallen silent
-  base::Duration alive_expiration_timeout = 25s;
+  base::Duration alive_expiration_timeout = base::GossipKeys().alive_expiration;
 
   // The initiator sends its handshake message within this time after the responder's, or gives up (R2).
   base::Duration commit_limit = 1s;

@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "base/derived_flag.h"
 #include "base/executor.h"
+#include "base/settings.h"
 
 namespace grapevine::election {
 
@@ -17,7 +17,8 @@ struct ElectionConfig {
   base::DerivedFlag org_leader = base::DerivedFlag::Unset(false);
   base::Duration startup_grace_period = 15s;
   base::Duration membership_sample_interval = 1s;
-  base::Duration leader_alive_threshold = 10s;  // must be equal on all peers of an organisation
+  // This must be equal on all peers of an organisation.
+  base::Duration leader_alive_threshold = base::kDefaultLeaderAliveThreshold;
   base::Duration leader_election_duration = 5s;
 
   // A node whose ledger lacks more blocks than this of what half of its organisation has does not stand while a better

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/settings.h"
 #include "base/transport.h"
 #include "spreading/intake.h"
 
@@ -20,21 +21,20 @@ using namespace std::chrono_literals;  // NOLINT: 5s in the defaults below
 inline constexpr base::Duration kDefaultAliveInterval = 5s;
 inline constexpr base::Duration kDefaultAliveExpiration = 25s;
 
-// Defaults are Fabric's where Fabric has the key, named in the comment.
 struct MembershipConfig {
   base::Endpoint endpoint{};        // peer.gossip.endpoint: host:port, shown to the own organisation only
   std::string external_endpoint{};  // peer.gossip.externalEndpoint: empty hides the peer from other organisations
   bool hidden = false;              // until Discovery::UpdateExternalEndpoint, though there is an external endpoint
   std::vector<base::Endpoint> bootstrap{};  // peer.gossip.bootstrap
-  base::Duration alive_interval = 5s;       // peer.gossip.aliveTimeInterval
-  base::Duration alive_expiration = 25s;    // peer.gossip.aliveExpirationTimeout
-  base::Duration reconnect_interval = 25s;  // peer.gossip.reconnectInterval
-  std::uint32_t expiration_factor = 20;  // peer.gossip.msgExpirationFactor: silent for so many expirations: forgotten
-  base::Duration publish_cert_period =
-      10s;                            // peer.gossip.publishCertPeriod: how long alive messages carry the identity
-  base::Duration sync_interval = 4s;  // peer.gossip.pullInterval
+  base::Duration alive_interval = base::GossipKeys().alive_interval;
+  base::Duration alive_expiration = base::GossipKeys().alive_expiration;
+  base::Duration reconnect_interval = base::GossipKeys().reconnect_interval;
+  std::uint64_t expiration_factor = base::GossipKeys().expiration_factor;  // silent for so many expirations: forgotten
+  // Alive messages carry the identity for this long.
+  base::Duration publish_cert_period = base::GossipKeys().publish_cert_period;
+  base::Duration sync_interval = base::GossipKeys().pull_interval;
   // peer.gossip.pullPeerNum. One, if the round is quiet (spreading/rounds.h) and nobody is overdue.
-  std::size_t sync_peers = 3;
+  std::size_t sync_peers = base::GossipKeys().pull_peers;
   // An alive message that comes from its author and says nothing new waits so long for others with which it is passed
   // on, but at most a fifth of alive_interval, and not while the view is in motion. Zero where alive messages do not
   // share a tree (spreading/router.h).

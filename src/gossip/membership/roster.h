@@ -19,7 +19,7 @@ namespace grapevine::membership {
 
 // How long a dead member is remembered, and the default of the freshness bound.
 inline base::Duration ForgettingTime(const MembershipConfig& config) {
-  return config.alive_expiration * config.expiration_factor;
+  return config.alive_expiration * static_cast<std::int64_t>(config.expiration_factor);
 }
 
 // The table with its clock: every change of state is decided and made in one event, connections of the dead are closed,

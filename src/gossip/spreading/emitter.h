@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/environment.h"
+#include "base/settings.h"
 #include "wire/envelope.h"
 #include "wire/pki_id.h"
 
@@ -42,9 +43,9 @@ struct Emission {
 };
 
 struct EmitterConfig {
-  std::size_t propagate_iterations = 1;                              // peer.gossip.propagateIterations; 0: push is off
-  std::size_t max_burst_size = 10;                                   // peer.gossip.maxPropagationBurstSize
-  base::Duration max_burst_latency = std::chrono::milliseconds(10);  // peer.gossip.maxPropagationBurstLatency
+  std::size_t propagate_iterations = base::GossipKeys().propagate_iterations;  // 0: push is off
+  std::size_t max_burst_size = base::GossipKeys().max_burst_messages;
+  base::Duration max_burst_latency = base::GossipKeys().max_burst_latency;
   std::size_t max_patient_burst = 16;  // max_burst_size for emissions with patience, counted apart
   std::size_t max_pending = 10000;     // emissions that wait; the oldest makes room and is counted
   bool batches_blocks = false;         // Blocks wait for their batch too, as in Fabric.

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/environment.h"
+#include "base/settings.h"
 #include "comm/comm.h"
 #include "spreading/intake.h"
 #include "spreading/peer_view.h"
@@ -25,13 +26,13 @@
 namespace grapevine::spreading {
 
 struct PullConfig {
-  base::Duration pull_interval = std::chrono::seconds(4);  // peer.gossip.pullInterval
+  base::Duration pull_interval = base::GossipKeys().pull_interval;
   // This is peer.gossip.pullPeerNum, the number of peers that a round asks. Only one is asked if the membership is
   // stable (a quiet round, see Rounds) and PullItems::MayLack returns false.
-  std::size_t peers = 3;
-  base::Duration digest_wait = std::chrono::seconds(1);           // peer.gossip.digestWaitTime
-  base::Duration request_wait = std::chrono::milliseconds(1500);  // peer.gossip.requestWaitTime
-  base::Duration response_wait = std::chrono::seconds(2);         // peer.gossip.responseWaitTime
+  std::size_t peers = base::GossipKeys().pull_peers;
+  base::Duration digest_wait = base::GossipKeys().digest_wait;
+  base::Duration request_wait = base::GossipKeys().request_wait;
+  base::Duration response_wait = base::GossipKeys().response_wait;
   // A responder remembers each hello for `request_wait`, whether or not its request has arrived, and refuses a peer's
   // hellos beyond this number. This limits the digests and updates that one peer can ask for.
   std::size_t max_sessions_per_peer = 8;

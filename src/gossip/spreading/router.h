@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/environment.h"
+#include "base/settings.h"
 #include "comm/comm.h"
 #include "spreading/emitter.h"
 #include "spreading/peer_view.h"
@@ -30,7 +31,7 @@ class ChannelDirectory {
 };
 
 struct RouterConfig {
-  std::size_t fan_out = 3;  // peer.gossip.propagatePeerNum
+  std::size_t fan_out = base::GossipKeys().propagate_peers;
   // kRandom: Fabric's way, by lot. kRing: within the own organisation every message takes the trees of its
   // ring, which miss nobody and cost less: blocks both, state infos and alive messages one, because what is missed is
   // pulled within seconds; both while the view is in motion. The one tree of alive messages belongs to the key

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/settings.h"
 #include "base/transport.h"
 #include "chaincode/config.h"
 #include "delivery/config.h"
@@ -22,7 +23,10 @@ namespace grapevine::config {
 
 using namespace std::chrono_literals;  // NOLINT: 5s in the defaults below
 
-// These sections are declared by the libraries that read them.
+// These sections are declared by the libraries that read them, or by `base` if several do.
+using base::GossipKeys;
+using base::KeepaliveConfig;
+using base::ServiceLimits;
 using chaincode::ChaincodeConfig;
 using chaincode::ExternalBuilder;
 using chaincode::kDevelopmentMode;
@@ -135,65 +139,6 @@ struct OperationsConfig {
   friend bool operator==(const OperationsConfig&, const OperationsConfig&) = default;
 };
 
-// peer.limits.concurrency.*: calls and streams of applications that are served at a time. 0: any number.
-struct ServiceLimits {
-  std::uint64_t endorser = 2500;
-  std::uint64_t deliver = 2500;
-  std::uint64_t gateway = 500;
-  // This limits chaincode event streams. The reader raises it to gatewayService, and makes it 0 if that is 0.
-  std::uint64_t gateway_streams = 2500;
-
-  friend bool operator==(const ServiceLimits&, const ServiceLimits&) = default;
-};
-
-// HTTP/2 pings: as client of other peers, as server, and as client of the ordering service.
-struct KeepaliveConfig {
-  base::Duration client_interval = 60s;
-  base::Duration client_timeout = 20s;
-  base::Duration server_interval = 7200s;
-  base::Duration server_timeout = 20s;
-  base::Duration server_min_interval = 60s;
-  base::Duration deliver_interval = 60s;
-  base::Duration deliver_timeout = 20s;
-
-  friend bool operator==(const KeepaliveConfig&, const KeepaliveConfig&) = default;
-};
-
-// The keys peer.gossip.*, without their subgroups. The name of each count ends in its unit.
-struct GossipKeys {
-  std::vector<base::Endpoint> bootstrap;
-  base::Endpoint endpoint;           // for this peer's organisation; peer.address if the key is absent
-  base::Endpoint external_endpoint;  // If this is empty, the peer is hidden from other organisations.
-  base::Duration dial_timeout = 3s;
-  base::Duration conn_timeout = 2s;
-  std::uint64_t receive_buffer_messages = 20;
-  std::uint64_t send_buffer_messages = 200;
-  base::Duration publish_cert_period = 10s;
-
-  std::uint64_t propagate_iterations = 1;  // 0 turns push off, and can only be set in code.
-  std::uint64_t propagate_peers = 3;
-  std::uint64_t max_burst_messages = 10;
-  base::Duration max_burst_latency = 10ms;
-  std::uint64_t max_blocks_stored = 10;
-
-  base::Duration pull_interval = 4s;
-  std::uint64_t pull_peers = 3;
-  base::Duration digest_wait = 1s;
-  base::Duration request_wait = 1500ms;
-  base::Duration response_wait = 2s;
-
-  base::Duration publish_state_info_interval = 4s;
-  base::Duration request_state_info_interval = 4s;
-  base::Duration membership_tracker_interval = 5s;
-  base::Duration alive_interval = 5s;
-  base::Duration alive_expiration = 25s;
-  base::Duration reconnect_interval = 25s;
-  std::uint64_t max_connection_attempts = 120;
-  std::uint64_t expiration_factor = 20;
-
-  friend bool operator==(const GossipKeys&, const GossipKeys&) = default;
-};
-
 // The keys peer.discovery.*, which say what applications may ask about other peers. The defaults are those of Fabric's
 // sample file.
 struct DiscoveryKeys {
@@ -284,10 +229,10 @@ struct Configuration {
   base::Endpoint listen_address;  // peer.listenAddress
   base::Endpoint address;         // peer.address
   bool address_auto_detect = false;
-  base::Duration connection_timeout = 5s;        // bounds the handshake with a client
-  base::Duration max_connection_age = 0s;        // grapevine.maxConnectionAge; 0: unlimited
-  std::uint64_t max_receive_bytes = 100U << 20;  // the largest message
-  std::uint64_t max_send_bytes = 100U << 20;
+  base::Duration connection_timeout = base::kDefaultConnectionTimeout;  // bounds the handshake with a client
+  base::Duration max_connection_age = 0s;                               // grapevine.maxConnectionAge; 0: unlimited
+  std::uint64_t max_receive_bytes = base::kDefaultMessageBytes;         // the largest message
+  std::uint64_t max_send_bytes = base::kDefaultMessageBytes;
   TlsConfig tls;
   KeepaliveConfig keepalive;
   ProxyVariables proxy;
@@ -300,7 +245,7 @@ struct Configuration {
   PrivateDataConfig private_data;
 
   // These concern its services for applications and other peers.
-  base::Duration authentication_time_window = 15min;
+  base::Duration authentication_time_window = base::kDefaultTimeWindow;
   bool checks_proposal_times = true;  // no key: a development network lets its tests choose any time
   bool has_expiration_check = true;   // false if peer.handlers.authFilters names other filters only
   bool ignores_plugins = false;       // grapevine.ignorePlugins
@@ -308,9 +253,9 @@ struct Configuration {
   DiscoveryKeys discovery;
   bool always_listed = false;   // grapevine.discovery.alwaysListed
   bool gateway_enabled = true;  // see ServesGateway
-  base::Duration gateway_endorsement_timeout = 30s;
-  base::Duration gateway_broadcast_timeout = 30s;
-  base::Duration gateway_dial_timeout = 2min;
+  base::Duration gateway_endorsement_timeout = base::kDefaultEndorsementTimeout;
+  base::Duration gateway_broadcast_timeout = base::kDefaultBroadcastTimeout;
+  base::Duration gateway_dial_timeout = base::kDefaultGatewayDialTimeout;
   bool relay_enabled = false;  // grapevine.relay.enabled
 
   // These concern its chaincodes.

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "base/derived_flag.h"
 #include "base/executor.h"
+#include "base/settings.h"
 #include "base/transport.h"
 
 namespace grapevine::delivery {

@@ -12,6 +12,7 @@
 #include "base/executor.h"
 #include "base/handle.h"
 #include "base/result.h"
+#include "base/settings.h"
 
 namespace grapevine::delivery {
 
@@ -61,11 +62,11 @@ class DeliverSource {
 using FindSource = std::function<DeliverSource*(const std::string& channel)>;
 
 struct DeliverServiceConfig {
-  base::Duration time_window = std::chrono::minutes(15);  // how far a request's timestamp may be from now
+  base::Duration time_window = base::kDefaultTimeWindow;  // how far a request's timestamp may be from now
   bool mutual_tls = true;                                 // the request's tls_cert_hash must be the client's
   // More are ended with gRPC's RESOURCE_EXHAUSTED: those of the client that has the most, so that one client cannot
   // keep the others out.
-  std::size_t max_streams = 2500;
+  std::size_t max_streams = base::ServiceLimits().deliver;
   std::size_t max_request_bytes = 1UL << 20;
   // A stream reads no further blocks while so much is queued on it. One read yields a block of any size, or at a peer a
   // run of small ones.

@@ -11,6 +11,7 @@
 
 #include "base/executor.h"
 #include "base/result.h"
+#include "base/settings.h"
 #include "base/transport.h"
 #include "rpc/proxy.h"
 #include "rpc/tls.h"
@@ -34,8 +35,8 @@ struct WindowBudget {
 
 // Bounds of one HTTP/2 connection, both roles.
 struct SessionLimits {
-  std::size_t max_receive_message_bytes = 100UL << 20;  // peer.maxRecvMsgSize
-  std::size_t max_send_message_bytes = 100UL << 20;     // peer.maxSendMsgSize
+  std::size_t max_receive_message_bytes = base::kDefaultMessageBytes;
+  std::size_t max_send_message_bytes = base::kDefaultMessageBytes;
   // Opened by the remote. Applications share one connection for all their calls, most of which wait: this is more than
   // all services of a peer together give to one client.
   std::uint32_t max_concurrent_streams = 50'000;
@@ -79,7 +80,8 @@ struct ClientOptions {
   // Whether endpoints "unix:/path" may be dialled. Never where endpoints come from remote peers.
   bool allow_unix = false;
   SessionLimits limits;
-  Keepalive keepalive{.interval = 60s, .timeout = 20s};
+  Keepalive keepalive{.interval = base::KeepaliveConfig().client_interval,
+                      .timeout = base::KeepaliveConfig().client_timeout};
   // The pause between attempts of one dial doubles from the first value to the last.
   base::Duration first_retry = 50ms;
   base::Duration last_retry = 1s;
@@ -106,10 +108,11 @@ struct ServerOptions {
   base::Endpoint listen_address = "127.0.0.1:0";
   std::optional<TlsServerConfig> tls;  // none: plaintext
   SessionLimits limits;
-  Keepalive keepalive{.interval = 2h, .timeout = 20s};
-  base::Duration handshake_timeout = 5s;   // peer.connectiontimeout: TLS and the first SETTINGS
-  base::Duration min_ping_interval = 60s;  // peer.keepalive.minInterval: more often is an offence
-  std::uint32_t tolerated_pings = 2;       // offences before the connection is ended
+  Keepalive keepalive{.interval = base::KeepaliveConfig().server_interval,
+                      .timeout = base::KeepaliveConfig().server_timeout};
+  base::Duration handshake_timeout = base::kDefaultConnectionTimeout;              // TLS and the first SETTINGS
+  base::Duration min_ping_interval = base::KeepaliveConfig().server_min_interval;  // more often is an offence
+  std::uint32_t tolerated_pings = 2;  // offences before the connection is ended
   // Connections whose handshake is not over, but at most a quarter of the process's descriptors. Further clients wait
   // in the system's queue until one is ready, or until the oldest has had `handshake_patience` and is dropped.
   std::size_t max_unauthenticated = 4096;

@@ -79,40 +79,6 @@ TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
   EXPECT_EQ(config.channel.leader_alive_threshold, 23s);
 }
 
-TEST(ConfigGossipTest, DefaultsOfTheLibrariesAreThoseOfTheKeys) {
-  const channel::GossipConfig config = ToGossipConfig(config::Configuration{});
-  const channel::GossipConfig defaults;
-  EXPECT_EQ(config.comm.dial_timeout, defaults.comm.dial_timeout);
-  EXPECT_EQ(config.comm.conn_timeout, defaults.comm.conn_timeout);
-  EXPECT_EQ(config.comm.receive_buffer, defaults.comm.receive_buffer);
-  EXPECT_EQ(config.comm.send_buffer, defaults.comm.send_buffer);
-  EXPECT_EQ(config.comm.alive_expiration_timeout, defaults.comm.alive_expiration_timeout);
-  EXPECT_EQ(config.comm.max_peers, defaults.comm.max_peers);
-  EXPECT_EQ(config.membership.publish_cert_period, defaults.membership.publish_cert_period);
-  EXPECT_EQ(config.membership.sync_interval, defaults.membership.sync_interval);
-  EXPECT_EQ(config.membership.sync_peers, defaults.membership.sync_peers);
-  EXPECT_EQ(config.membership.alive_interval, defaults.membership.alive_interval);
-  EXPECT_EQ(config.membership.alive_expiration, defaults.membership.alive_expiration);
-  EXPECT_EQ(config.membership.reconnect_interval, defaults.membership.reconnect_interval);
-  EXPECT_EQ(config.membership.expiration_factor, defaults.membership.expiration_factor);
-  EXPECT_EQ(config.emitter.propagate_iterations, defaults.emitter.propagate_iterations);
-  EXPECT_EQ(config.emitter.max_burst_size, defaults.emitter.max_burst_size);
-  EXPECT_EQ(config.emitter.max_burst_latency, defaults.emitter.max_burst_latency);
-  EXPECT_EQ(config.router.fan_out, defaults.router.fan_out);
-  EXPECT_EQ(config.router.push, defaults.router.push);
-  EXPECT_EQ(config.channel.pull.pull_interval, defaults.channel.pull.pull_interval);
-  EXPECT_EQ(config.channel.pull.peers, defaults.channel.pull.peers);
-  EXPECT_EQ(config.channel.pull.digest_wait, defaults.channel.pull.digest_wait);
-  EXPECT_EQ(config.channel.pull.request_wait, defaults.channel.pull.request_wait);
-  EXPECT_EQ(config.channel.pull.response_wait, defaults.channel.pull.response_wait);
-  EXPECT_EQ(config.channel.block_window, defaults.channel.block_window);
-  EXPECT_EQ(config.channel.state_info_peers, defaults.channel.state_info_peers);
-  EXPECT_EQ(config.channel.publish_state_info_interval, defaults.channel.publish_state_info_interval);
-  EXPECT_EQ(config.channel.request_state_info_interval, defaults.channel.request_state_info_interval);
-  EXPECT_EQ(config.channel.tracker_interval, defaults.channel.tracker_interval);
-  EXPECT_EQ(config.channel.leader_alive_threshold, defaults.channel.leader_alive_threshold);
-}
-
 // What a file cannot say, code can: a node without push.
 TEST(ConfigGossipTest, ZeroIterationsSwitchPushOff) {
   config::Configuration configuration;

@@ -30,7 +30,7 @@ void FillMembership(const config::GossipKeys& keys, membership::MembershipConfig
   membership.alive_interval = keys.alive_interval;
   membership.alive_expiration = keys.alive_expiration;
   membership.reconnect_interval = keys.reconnect_interval;
-  membership.expiration_factor = static_cast<std::uint32_t>(keys.expiration_factor);
+  membership.expiration_factor = keys.expiration_factor;
   membership.publish_cert_period = keys.publish_cert_period;
   membership.sync_interval = keys.pull_interval;
   membership.sync_peers = keys.pull_peers;

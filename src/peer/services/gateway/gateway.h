@@ -10,6 +10,7 @@
 
 #include "base/environment.h"
 #include "base/grpc_methods.h"
+#include "base/settings.h"
 #include "base/transport.h"
 #include "committer/channel_view.h"
 #include "delivery/orderer_sources.h"
@@ -31,9 +32,9 @@ class GatewayObserver;
 struct GatewayConfig {
   // Clients are told apart by their certificates, else by their hosts. No client uses up what all share.
   bool mutual_tls = true;
-  std::size_t max_calls = 500;             // evaluations and endorsements; 0: any number
-  std::size_t max_waiting = 20000;         // submissions, and as many waits for a commit
-  std::size_t max_event_streams = 2500;    // streams of chaincode events
+  std::size_t max_calls = base::ServiceLimits().gateway;                  // evaluations and endorsements; 0: any number
+  std::size_t max_waiting = 20000;                                        // submissions, and as many waits for a commit
+  std::size_t max_event_streams = base::ServiceLimits().gateway_streams;  // streams of chaincode events
   std::size_t max_unsent = 8;              // messages on one event stream; then it reads no more blocks
   std::size_t max_unsent_bytes = 1 << 18;  // per event stream; one message is always sent
   base::Duration finish_timeout = 30s;     // a client's time to take its answer
@@ -42,15 +43,15 @@ struct GatewayConfig {
   base::Duration avoid_time = 10s;         // a sibling submits for so long after the orderers have failed
   base::Duration state_wait = 2s;          // a peer's time to commit what a client here has been told
   // peer.gateway.endorsementTimeout: for one endorser to answer; then another one is asked. Not for this peer itself.
-  base::Duration endorsement_timeout = 30s;
+  base::Duration endorsement_timeout = base::kDefaultEndorsementTimeout;
   // The time after the start in which a policy that lacks other organisations fails with UNAVAILABLE: they may yet be
   // seen.
   base::Duration warm_up = 0s;
   GatewayObserver* observer = nullptr;  // borrowed; only a development network has one
   // peer.gateway.dialTimeout: a peer or orderer whose dial has timed out gets so long to connect, for later calls.
-  base::Duration long_dial_timeout = 0s;
+  base::Duration long_dial_timeout = base::kDefaultGatewayDialTimeout;
   // peer.gateway.broadcastTimeout: for one orderer to answer; then the next one is asked.
-  base::Duration broadcast_timeout = 30s;
+  base::Duration broadcast_timeout = base::kDefaultBroadcastTimeout;
   endorsement::Admission* admission = nullptr;  // borrowed; null: calls begin at once
 };
 

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/environment.h"
+#include "base/settings.h"
 #include "base/transport.h"
 #include "committer/channel_view.h"
 #include "endorsement/endorser.h"
@@ -29,7 +30,7 @@ namespace grapevine::services {
 
 struct ProposalServiceConfig {
   // More are answered with gRPC's RESOURCE_EXHAUSTED, and no client uses up what all share.
-  std::size_t max_calls = 2500;
+  std::size_t max_calls = base::ServiceLimits().endorser;
   bool mutual_tls = true;                       // clients are told apart by their certificates, else by their hosts
   endorsement::Admission* admission = nullptr;  // borrowed; null: proposals begin at once
 };
