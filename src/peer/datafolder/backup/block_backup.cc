@@ -80,39 +80,42 @@ class BlockBackup {
     }
     place_ = first;
     listed = {first.height, end.height, base::ToHex(end.hash), listed.gathered};
-    auto done = SkipKeptBlocks(end.height);
-    while (done && place_.height < end.height) done = CopyNextFile(end.height);
-    if (!done) return done;
+    GRAPEVINE_ASSIGN(const bool has_kept, KeepPreviousBlocks(end.height));
+    if (!has_kept || !draft_.Keep(trust_path())) GRAPEVINE_TRY(CopyTrust());
+    while (place_.height < end.height) GRAPEVINE_TRY(CopyNextFile(end.height));
     if (place_.hash != end.hash) return Fail(ErrorCode::kCorrupt, "the last block in '{}' does not fit", source_);
     return SealFullFiles();
   }
 
  private:
-  // Moves from the first block to the end of the previous backup, if that can be continued.
-  Result<void> SkipKeptBlocks(std::uint64_t height) {
+  // Keeps the previous backup's block files, and moves to their end. Returns false if they cannot be continued.
+  Result<bool> KeepPreviousBlocks(std::uint64_t height) {
     const BackupContents& previous = draft_.previous().contents();
-    if (!previous.channels.contains(channel_)) return CopyTrust();
+    if (!previous.channels.contains(channel_)) return false;
     const BackupContents::Channel& kept = previous.channels.at(channel_);
     GRAPEVINE_ASSIGN(const auto& place, FindChainPlace(files_, source_, std::min(kept.height, height)));
-    if (place_.height > kept.first_block) return CopyTrust();  // AddBackupChannel has accepted this.
+    if (place_.height > kept.first_block) return false;  // AddBackupChannel has accepted this.
     if (base::ToHex(place.hash) != kept.hash) {
-      const auto lost =
-          draft_.Lose(fmt::format("block {} of channel {}", kept.height - 1, channel_), height < kept.height);
-      return lost ? CopyTrust() : lost;
+      GRAPEVINE_TRY(
+          draft_.Lose(fmt::format("block {} of channel {}", kept.height - 1, channel_), height < kept.height));
+      return false;
     }
     // The note vouches for the codes in the blocks beside it, so it is replaced only together with them.
-    const auto trust = committer::ReadNotedTrust(files_, source_ + "/" + committer::kTrustedBlocksNote);
-    const auto kept_trust = committer::ReadNotedTrust(files_, draft_.previous().Path(trust_path()));
-    if (!trust || !kept_trust) return std::unexpected((trust ? kept_trust : trust).error());
+    GRAPEVINE_ASSIGN(const auto& trust,
+                     committer::ReadNotedTrust(files_, source_ + "/" + committer::kTrustedBlocksNote));
+    GRAPEVINE_ASSIGN(const auto& kept_trust, committer::ReadNotedTrust(files_, draft_.previous().Path(trust_path())));
+    if (place_.height != kept.first_block || (trust && trust != kept_trust)) return false;
     const std::vector<std::string> paths = BackupPathsWith(previous, path_ + "/blockfile_");
-    if (place_.height != kept.first_block || (*trust && *trust != *kept_trust) ||
-        !std::ranges::all_of(paths, [&](const std::string& path) { return draft_.Keep(path); })) {
-      for (const std::string& path : paths) draft_.next().files.erase(path);
-      return CopyTrust();
-    }
+    if (!KeepAllOrNone(paths)) return false;
     for (const std::string& path : paths) last_file_ = std::max(last_file_, NumberOfBlockPath(path));
     place_ = place;
-    return draft_.Keep(trust_path()) ? Result<void>() : CopyTrust();
+    return true;
+  }
+
+  bool KeepAllOrNone(const std::vector<std::string>& paths) {
+    if (std::ranges::all_of(paths, [&](const std::string& path) { return draft_.Keep(path); })) return true;
+    for (const std::string& path : paths) draft_.next().files.erase(path);
+    return false;
   }
 
   std::string trust_path() const { return path_ + "/" + committer::kTrustedBlocksNote; }

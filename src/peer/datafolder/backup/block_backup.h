@@ -24,6 +24,9 @@ struct ChainPlace {
 base::Result<ChainPlace> FindChainPlace(base::FileSystem& files, const std::string& folder,
                                         std::uint64_t height = UINT64_MAX);
 
+// A backup calls AddBackupChannel, then copies the private store, which sets the channel's `gathered` in the draft, and
+// then calls BackUpBlocks.
+
 // Lists the channel in the draft. Calls BackupDraft::Lose if its ledger now begins later than the backup's.
 base::Result<void> AddBackupChannel(BackupDraft& draft, const std::string& channel);
 
