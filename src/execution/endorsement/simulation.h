@@ -35,7 +35,7 @@ class Simulation {
   Simulation(std::shared_ptr<const committer::StateView> state, std::string transaction_id)
       : state_(std::move(state)), transaction_id_(std::move(transaction_id)) {}
 
-  // Stops recording reads, for a transaction that is only evaluated. What Finish returns must not be signed then.
+  // Stops recording public reads, for a transaction that is only evaluated. The result must not be signed then.
   void IgnoreReads() { records_reads_ = false; }
   bool records_reads() const { return records_reads_; }
   bool has_writes() const { return !written_.empty(); }

@@ -35,6 +35,7 @@ struct ChainConfig {
   base::Duration write_retry = std::chrono::seconds(1);
   // Optional: while it returns true and the chain is not hurried, a message is answered when it has been checked, and
   // waits for Chain::Cut. The channel's batch size does not count then; these two bounds cut a block instead.
+  // Call Cut when a hold ends, because no timer cuts the messages that have waited.
   std::function<bool()> is_held = {};
   std::size_t max_held_messages = 10'000;
   std::size_t max_held_bytes = 64UL << 20;

@@ -44,7 +44,7 @@ class ClientJoins final : public services::ChannelControl {
   bool is_incomplete() const override { return !resets_.is_over(); }
 
  private:
-  // A client that waits for something, however long it takes.
+  // A client waits here until its event comes, or until its time limit reports success.
   struct Waiting {
     Done done;
     base::Handle time_limit;

@@ -8,6 +8,7 @@
 
 #include "base/io_loop.h"
 #include "base/metrics.h"
+#include "base/settings.h"
 #include "base/workers.h"
 #include "delivery/orderer_sources.h"
 #include "rpc/client.h"
@@ -20,16 +21,17 @@ struct OrdererDialerOptions {
   // The client certificate that orderers are shown; none, or null from it: none is shown.
   rpc::TlsIdentitySource identity;
   rpc::SessionLimits limits;
-  rpc::Keepalive keepalive{.interval = std::chrono::seconds(60), .timeout = std::chrono::seconds(20)};
+  rpc::Keepalive keepalive{.interval = base::KeepaliveConfig().deliver_interval,
+                           .timeout = base::KeepaliveConfig().deliver_timeout};
   rpc::ProxyRules proxies;
   base::Workers* signing_workers = nullptr;                    // as in rpc::TlsClientConfig
   std::shared_ptr<const rpc::IoThreads> io_threads = nullptr;  // as in rpc::ClientOptions
 };
 
-// One executor, the loop's. Destroying it gives up pending dials without a word; connections live on.
+// Use it on the loop's executor. Connections outlive it, and so does a dial until its handle is destroyed.
 class OrdererDialer final : public delivery::Dialer {
  public:
-  // `loop`, `workers` and `metrics` (optional) must outlive it and its connections.
+  // `loop`, `workers` and `metrics` (optional) must outlive it, its dials and its connections.
   OrdererDialer(base::IoLoop& loop, base::Workers& workers, OrdererDialerOptions options,
                 base::Metrics* metrics = nullptr);
   ~OrdererDialer() override;

@@ -54,6 +54,8 @@ class GatewayCall final : public base::StreamHandler {
   // Runs `begin` when `admitted` has got its memory and its first turn, at once if that is null. A call that has ended
   // is not begun.
   void Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin);
+  // Keep no copy before `begin` has run. The waits of Admit point at this call, and only the destruction of the
+  // AdmittedCall cancels them.
   const std::shared_ptr<endorsement::AdmittedCall>& admitted() const { return admitted_; }
   // Says that the call only waits for other peers, and needs no more than its request and `result_bytes`.
   void KeepMemory(std::size_t result_bytes);
