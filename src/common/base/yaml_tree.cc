@@ -31,6 +31,11 @@ void SetKey(YamlNode& node, const std::string& key) {
   for (YamlNode& element : node.children) element.key = key.substr(0, kMaxInheritedKey);
 }
 
+bool IsSameValue(const YamlNode& a, const YamlNode& b) {
+  return a.kind == b.kind && a.key == b.key && a.text == b.text &&
+         std::ranges::equal(a.children, b.children, IsSameValue);
+}
+
 // Turns keys and values in turns into the entries of a map.
 std::vector<YamlNode> MapEntries(std::vector<YamlNode> parts) {
   std::vector<YamlNode> entries;
@@ -51,7 +56,9 @@ std::vector<YamlNode> MapEntries(std::vector<YamlNode> parts) {
     } else if (const auto [place, is_new] = places.emplace(key.text, entries.size()); is_new) {
       entries.push_back(std::move(value));
     } else {
-      entries[place->second] = std::move(value);
+      YamlNode& earlier = entries[place->second];
+      value.is_ambiguous = earlier.is_ambiguous || !IsSameValue(earlier, value);
+      earlier = std::move(value);
     }
   }
   const auto merge = [&](YamlNode& source) {

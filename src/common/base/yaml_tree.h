@@ -34,6 +34,7 @@ struct YamlNode {
   Kind kind = Kind::kNull;
   bool is_quoted = false;
   bool is_key_repeated = false;
+  bool is_ambiguous = false;  // The map has this key with another value, too.
   int line = 1;
   int column = 1;
   int key_line = 1;

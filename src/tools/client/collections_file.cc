@@ -165,7 +165,8 @@ Result<void> CheckRepeatedKeys(const std::string& text) {
     } else if (event == Event::key) {
       const auto known = std::ranges::find(kCollectionKeys, base::ToLower(value.get<std::string>()),
                                            [](const CollectionKey& key) { return base::ToLower(key.name); });
-      level.key = known == kCollectionKeys.end() ? std::string_view() : known->name;
+      const bool is_in_comment = depth == kDeepestKey && levels[depth - 1].key.empty();
+      level.key = known == kCollectionKeys.end() || is_in_comment ? std::string_view() : known->name;
     } else if (!level.key.empty() && level.values.try_emplace(level.key, value).first->second != value) {
       repeated = level.key;
     }

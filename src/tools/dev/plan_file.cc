@@ -41,6 +41,7 @@ class PlanReader {
   explicit PlanReader(const std::string& file) : file_(file) {}
 
   DevPlan Read(const YamlNode& root) {
+    RefuseAmbiguousKeys(root);
     Allow(root, {"configtx", "tls", "couchdb", "organizations", "channels", "chaincodes", "copies", "profiles",
                  "keys_folder", "after_start"});
     if (root["keys_folder"]) plan_.keys_folder = Path(root["keys_folder"]);
@@ -69,6 +70,15 @@ class PlanReader {
 
  private:
   std::string Place(const YamlNode& node) const { return fmt::format("{}:{}", file_, node.line); }
+
+  // The last value would silently count, also for a policy or for memberOnlyRead.
+  static void RefuseAmbiguousKeys(const YamlNode& node) {
+    if (node.is_ambiguous) {
+      throw project::YamlError(node.key_line, fmt::format("{} appears twice with different values; remove one of them",
+                                                          Printable(node.key)));
+    }
+    std::ranges::for_each(node.children, RefuseAmbiguousKeys);
+  }
 
   static void Allow(const YamlNode& map, std::initializer_list<std::string_view> keys) {
     for (const YamlNode& entry : map.Entries()) {

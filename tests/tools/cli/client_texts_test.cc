@@ -141,7 +141,8 @@ TEST(CollectionsFile, RefusesAKeyWithTwoValues) {
         {R"("endorsementPolicy": {"channelConfigPolicy": "A"}, "endorsementPolicy": null)", "endorsementPolicy"}}) {
     EXPECT_THAT(CollectionsComplaint(file(members)), HasSubstr(fmt::format("two different values for {}:", key)));
   }
-  EXPECT_TRUE(ParseCollections(file(R"("blockToLive": 3, "blockToLive": 3, "//": "one", "//": [[[["two"]]]])")));
+  EXPECT_TRUE(ParseCollections(
+      file(R"("blockToLive": 3, "blockToLive": 3, "//": {"name": 1, "name": 2}, "//": [[[["two"]]]])")));
 }
 
 TEST(CollectionsFile, NamesWhatIsWrong) {

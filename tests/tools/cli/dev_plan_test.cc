@@ -82,10 +82,21 @@ TEST_F(DevPlanTest, WhatTheFileLeavesOutHasDefaults) {
   EXPECT_EQ(plan.channels.at(0).name, "mychannel");
 }
 
+TEST_F(DevPlanTest, AKeyMayRepeatItsValueOrOverrideAMergedOne) {
+  const auto plan = ParsePlanFile(
+      kMillAndShop + std::string("tls: false\ntls: false\nchannels: [&a {name: a}, {<<: *a, name: b}]"), "f");
+  EXPECT_FALSE(plan.value().has_tls);
+  EXPECT_EQ(plan.value().channels.at(1).name, "b");
+}
+
 TEST_F(DevPlanTest, AWrongFileIsRefusedWithItsLineAndTheRemedy) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"TLS: false", "7: there is no key 'TLS' here, but configtx, tls,"},
       {"tls: maybe", "7: tls:"},
+      {"tls: true\ntls: false\ntls: false", "9: tls appears twice with different values"},
+      {"chaincodes: [{name: a}]\nchaincodes:\n- name: b", "8: chaincodes appears twice with different values"},
+      {"chaincodes: [{name: a, collections: [{memberOnlyRead: true, memberOnlyRead: false}]}]",
+       "7: memberOnlyRead appears twice"},
       {"chaincodes: [{name: a, path: ., calls: [[]]}]", "a call needs a function"},
       {"chaincodes: [{name: a, path: ., collections: /dev/null}]", "'/dev/null' is not a regular file"},
       {"  - {folder: a}", "7: organizations: this entry needs `msp_id`"},
