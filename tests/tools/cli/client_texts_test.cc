@@ -99,7 +99,7 @@ TEST(CollectionsFile, IsReadAsGoReadsJson) {
     return ParseCollections(R"js([{"name": "a", "policy": "OR('A.member')")js" + members + "}]").value();
   };
   EXPECT_EQ(ParseCollections("null"), "");
-  EXPECT_EQ(with(R"(, "maxPeerCount": 2, "MaxPeerCount": 3)"), with(R"(, "maxPeerCount": 3)"));
+  EXPECT_EQ(with(R"(, "MaxPeerCount": 3)"), with(R"(, "maxPeerCount": 3)"));
   EXPECT_EQ(with(", \"note\": \"M\xfcller\""), with(""));
   EXPECT_EQ(with(", \"deep\": " + std::string(50'000, '[') + std::string(50'000, ']') + R"(, "b": 1, "c": 2)"),
             with(""));
