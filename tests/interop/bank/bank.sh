@@ -20,7 +20,8 @@ bank_settings() {
   local supply=(CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=true)
   [[ $1 == *.org1 ]] || read -ra supply <<< "$STATIC"
   # A Fabric peer that catches up would wait a minute at each block whose private data was purged or has expired.
-  set_up "$@" "${supply[@]}" CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=1s
+  # The audit waits five minutes for expired values to leave the disk, and the default allows them an hour.
+  set_up "$@" "${supply[@]}" CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=1s CORE_GRAPEVINE_PRIVATEDATA_ERASEEXPIREDWITHIN=1m
 }
 
 declare -gA GROUP_OF=() # The control groups of those Grapevine peers that have one.
