@@ -77,7 +77,7 @@ class StateStore final : public StateReader {
   // Returns a block's validation results, or nullopt for a block above the savepoint.
   base::Result<std::optional<BlockVerdict>> VerdictOf(std::uint64_t block) const;
   // Returns those of up to `count` blocks from `first` on. It ends before a block for which VerdictOf has none, or
-  // fails.
+  // for which VerdictOf would fail.
   base::Result<std::vector<BlockVerdict>> VerdictsFrom(std::uint64_t first, std::size_t count) const;
   // Visits the valid transactions that wrote or deleted a public key, newest first, until `visit` returns false. The
   // values that they wrote are in their blocks.
