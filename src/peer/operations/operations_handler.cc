@@ -152,6 +152,13 @@ OperationsResponse OperationsHandler::Network(const OperationsRequest& request) 
 OperationsResponse OperationsHandler::LogSpec(const OperationsRequest& request) {
   if (IsRead(request.method)) return AsJson(200, {{"spec", sources_.log.spec().ToString()}});
   if (request.method != "PUT") return WrongMethod("GET, HEAD, PUT");
+  // At `debug` the log has chaincodes' errors, which can quote private data.
+  if (request.is_other_user) {
+    CountRefused("other_user");
+    return Text(401,
+                "without TLS only the peer's user and root may change log levels: use sudo, enable operations.tls, "
+                "or set grapevine.operations.trustAllHosts (CORE_GRAPEVINE_OPERATIONS_TRUSTALLHOSTS=true)\n");
+  }
   // ordered_json would copy nested values recursively, and so overflow the stack.
   const auto text = SpecIn(nlohmann::json::parse(request.body, nullptr, false));
   if (!text) {

@@ -70,6 +70,8 @@ struct OperationsRequest {
   std::string_view host = {};    // the header of that name
   // Nothing but the client's address vouches for it, and `host` may be a foreign web site's name for this machine.
   bool has_foreign_host = false;
+  // The client has shown no certificate, and is another user of this machine, so it may only read.
+  bool is_other_user = false;
 };
 
 struct OperationsResponse {

@@ -5,6 +5,7 @@
 
 #include "base/access_table.h"
 #include "http/host_name.h"
+#include "rpc/socket_owner.h"
 
 namespace grapevine::runtime {
 
@@ -42,6 +43,12 @@ bool IsTrusted(const OperationsOptions& options, const base::HttpRequest& reques
 
 bool IsRemote(const OperationsOptions& options, const base::HttpRequest& request) {
   return !options.tls && !options.trust_all_hosts && !IsOwnMachine(request.client, request.server);
+}
+
+// Reads do not depend on the user, so they do not ask the kernel.
+bool IsPutOfOtherUser(const OperationsOptions& options, const base::HttpRequest& request) {
+  return request.method == "PUT" && !options.tls && !options.trust_all_hosts &&
+         !rpc::IsOwnClient(request.client, request.server);
 }
 
 // The address that the client has reached is no web site's name.
@@ -122,7 +129,8 @@ base::HttpResponse OperationsServer::Answer(const base::HttpRequest& request) {
                        .is_remote = IsRemote(options_, request),
                        .client = request.client,
                        .host = host,
-                       .has_foreign_host = IsForeignHost(options_, request, host)});
+                       .has_foreign_host = IsForeignHost(options_, request, host),
+                       .is_other_user = IsPutOfOtherUser(options_, request)});
   base::HttpResponse response{.status = answer.status, .body = std::move(answer.body)};
   if (answer.status != 204) response.headers.emplace_back("Content-Type", answer.content_type);
   if (!answer.allow.empty()) response.headers.emplace_back("Allow", answer.allow);

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "base/ascii.h"
-#include "dev/control/socket_owner.h"
 #include "dev/dev_files.h"
 #include "dev/plan_corrections.h"
 #include "dev/planned_identities.h"
 #include "endorsement/proposal_log.h"
 #include "os/read_file.h"
+#include "rpc/socket_owner.h"
 
 namespace grapevine::tools {
 
@@ -165,7 +165,7 @@ base::HttpResponse DevAuthorities::Answer(const DevOrganization& organization, c
     Report(organization, "cannot answer: " + authority.error().message);
     return {.status = 500, .headers = {{"Content-Type", "text/plain"}}, .body = authority.error().message + "\n"};
   }
-  const bool is_from_other_user = !world_.plan.is_exposed() && !IsOwnerOrRoot(request.client, request.server);
+  const bool is_from_other_user = !world_.plan.is_exposed() && !rpc::IsOwnerOrRoot(request.client, request.server);
   const auto header = request.headers.find("authorization");
   ca::Answer answer = (*authority)
                           ->Handle({.method = request.method,

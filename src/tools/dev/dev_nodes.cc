@@ -1,6 +1,7 @@
 #include "dev/dev_nodes.h"
 
 #include <fmt/ostream.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -9,12 +10,12 @@
 #include "client/printable.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/control/proposal_guard.h"
-#include "dev/control/socket_owner.h"
 #include "dev/dev_addresses.h"
 #include "dev/dev_files.h"
 #include "dev/page/ledger_page.h"
 #include "dev/running_networks.h"
 #include "node/channel.h"
+#include "rpc/socket_owner.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::tools {
@@ -32,6 +33,13 @@ constexpr std::uint64_t kMaxAwaitedSets = 1000;
 constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
 // A test may fake its clock, and a stream that is kept repeats its old request. base::WallTime holds no wider window.
 constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
+
+// A chaincode gets calls with their transient data, so it must be a process of this user or of root.
+Result<void> AdmitOwnChaincode(const base::Endpoint& client, const base::Endpoint& server) {
+  if (rpc::IsOwnClient(client, server)) return {};
+  return Fail(ErrorCode::kDenied,
+              "it is not a process of the user who has started the development network: run it as user {}", geteuid());
+}
 
 // Returns the only variables that reach the peers.
 auto PeerVariables() {
@@ -106,7 +114,7 @@ runtime::PeerHost DevNodes::HostOf(DevLog& log) const {
 }
 
 Result<void> DevNodes::Start() {
-  if (!KnowsSocketOwners())
+  if (!rpc::KnowsSocketOwners())
     world_.Say("Warning: this kernel does not tell who owns a socket, so any local user can register as a chaincode");
   page_token_ = MakePageToken();
   GRAPEVINE_TRY(PutFile(world_.layout.page_query(), "?token=" + page_token_, kSecretFile));

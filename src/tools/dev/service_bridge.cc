@@ -10,11 +10,11 @@
 
 #include "base/grpc_methods.h"
 #include "client/waiter.h"
-#include "dev/control/socket_owner.h"
 #include "dev/dev_ports.h"
 #include "os/worker_pool.h"
 #include "rpc/client.h"
 #include "rpc/socket.h"
+#include "rpc/socket_owner.h"
 
 namespace grapevine::tools {
 
@@ -77,7 +77,7 @@ base::Result<void> RunServiceBridge(const std::string& peer, const std::string& 
     std::cerr << "Waiting for the service to listen, without TLS, at CHAINCODE_SERVER_ADDRESS=" + address + "\n";
   });
   // Another user could listen at the port first.
-  while (!waiter.is_interrupted() && !IsOwnService(address))
+  while (!waiter.is_interrupted() && !rpc::IsOwnService(address))
     loop.RunUntil([&] { return waiter.is_interrupted(); }, kBridgeRetry);
   BridgeSide service_side;
   BridgeSide peer_side;

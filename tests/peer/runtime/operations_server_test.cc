@@ -3,7 +3,9 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/fsuid.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <nlohmann/json.hpp>
@@ -260,6 +262,29 @@ TEST_F(OperationsServerTest, WrongLogLevelsChangeNothing) {
   }
   EXPECT_EQ(log_.spec().ToString(), "info");
   EXPECT_EQ(Refused("malformed_logspec"), 6U);
+}
+
+TEST_F(OperationsServerTest, AnotherUserOfTheMachineCannotChangeLogLevels) {
+  if (geteuid() != 0) GTEST_SKIP() << "only root can act as another user";
+  const auto ask_as_nobody = [&](std::string_view method) {
+    constexpr uid_t kNobody = 65534;
+    setfsuid(kNobody);
+    RawClient client(loop_, server_->address());
+    setfsuid(0);
+    client.Send(fmt::format("{} /logspec HTTP/1.1\r\nHost: node\r\nContent-Length: 16\r\n\r\n{}", method,
+                            R"({"spec":"debug"})"));
+    EXPECT_TRUE(Until([&] { return client.closed; }));
+    return client.received;
+  };
+  Start();
+  EXPECT_THAT(ask_as_nobody("PUT"), ::testing::AllOf(StartsWith("HTTP/1.1 401 "), HasSubstr("sudo")));
+  EXPECT_EQ(Refused("other_user"), 1U);
+  EXPECT_EQ(BodyOf(ask_as_nobody("GET"))["spec"], "info");
+  EXPECT_THAT(PutSpec(R"({"spec":"warn"})"), StartsWith("HTTP/1.1 204 "));
+
+  Start({.tls = {}, .limits = {}, .trust_all_hosts = true});
+  EXPECT_THAT(ask_as_nobody("PUT"), StartsWith("HTTP/1.1 204 "));
+  EXPECT_EQ(BodyOf(Get("/logspec"))["spec"], "debug");
 }
 
 TEST_F(OperationsServerTest, PageWithItsData) {

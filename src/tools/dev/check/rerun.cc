@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "dev/control/socket_owner.h"
 #include "dev/dev_files.h"
 #include "dev/dev_nodes.h"
 #include "os/remove_folder.h"
+#include "rpc/socket_owner.h"
 
 namespace grapevine::tools::check {
 
@@ -68,7 +68,8 @@ Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
 }
 
 void Rerun::Accept(std::unique_ptr<base::Stream> stream) {
-  if (stream_ != nullptr || !AdmitOwnChaincode(stream->peer().address, server_->address())) return;
+  // The chaincode gets transient data, so no other user may register in its place.
+  if (stream_ != nullptr || !rpc::IsOwnClient(stream->peer().address, server_->address())) return;
   const auto over = [this](const std::string& reason) {
     if (!is_finished_) timer_ = environment_.executor.After(kExitTimeout, [this, reason] { Exited(reason); });
   };

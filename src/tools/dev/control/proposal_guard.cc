@@ -7,8 +7,8 @@
 
 #include "base/forwarding_stream.h"
 #include "base/grpc_methods.h"
-#include "dev/control/socket_owner.h"
 #include "endorsement/proposal.h"
+#include "rpc/socket_owner.h"
 #include "services/gateway/proposal_request.h"
 #include "services/gateway/relayed_call.h"
 #include "validation/chaincode_definitions.h"
@@ -96,7 +96,7 @@ base::Status ProposalGuard::Check(const base::Bytes& signed_proposal, const base
                           proposal->input.args(0) == kInstallFunction;
     if (!installs || proposal->request.identity == administrator_) return {};
   }
-  const std::optional<uid_t> user = FindSocketOwner(client.address, address());
+  const std::optional<uid_t> user = rpc::FindSocketOwner(client.address, address());
   if (user == geteuid()) return {};
   std::string message = fmt::format(
       "refused to install a chaincode for {}, because it would run as the owner of the development "

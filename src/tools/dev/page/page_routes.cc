@@ -9,11 +9,11 @@
 #include "base/ascii.h"
 #include "client/printable.h"
 #include "crypto/hash.h"
-#include "dev/control/socket_owner.h"
 #include "dev/dev_authorities.h"
 #include "dev/page/browser_parts.h"
 #include "http/host_name.h"
 #include "os/worker_pool.h"
+#include "rpc/socket_owner.h"
 #include "webui/assembled_page.h"
 
 namespace grapevine::tools {
@@ -108,7 +108,7 @@ base::Result<void> PageAccess::Check(const HttpRequest& request) const {
   // The time of a comparison of hashes tells nothing about the token.
   if (!token.empty() && crypto::Sha256(EntryOrEmpty(request.arguments, "token")) == crypto::Sha256(token)) return {};
   if (admits_owner) {
-    if (IsOwnerOrRoot(request.client, request.server)) return {};
+    if (rpc::IsOwnerOrRoot(request.client, request.server)) return {};
     return Fail(ErrorCode::kDenied,
                 "this connection is not from the user who has started the network: add ?token=... to the address; "
                 "`grapevine dev list --json` shows that user the token");

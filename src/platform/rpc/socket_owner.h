@@ -5,10 +5,9 @@
 
 #include <optional>
 
-#include "base/result.h"
 #include "base/transport.h"
 
-namespace grapevine::tools {
+namespace grapevine::rpc {
 
 // Returns the user whose socket is connected from `client` to `server`, both numeric addresses with ports. Returns
 // nothing if that socket is closed or in another network namespace, or if the kernel does not tell. It does not block.
@@ -21,9 +20,9 @@ bool IsOwnerOrRoot(const base::Endpoint& client, const base::Endpoint& server);
 // call asks it, so that a later lack of file descriptors cannot turn a check off.
 bool KnowsSocketOwners();
 
-// A chaincode gets calls with their transient data, so it must be a process of this user or of root. These check one
-// that has dialled `server`, and one that listens at an address of IPv4. They pass all unless KnowsSocketOwners.
-base::Result<void> AdmitOwnChaincode(const base::Endpoint& client, const base::Endpoint& server);
+// These tell whether a client that has dialled `server`, or a listener at an address of IPv4, is a process of this
+// user or of root. They pass all unless KnowsSocketOwners.
+bool IsOwnClient(const base::Endpoint& client, const base::Endpoint& server);
 bool IsOwnService(const base::Endpoint& address);
 
-}  // namespace grapevine::tools
+}  // namespace grapevine::rpc

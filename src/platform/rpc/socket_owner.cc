@@ -1,4 +1,4 @@
-#include "dev/control/socket_owner.h"
+#include "rpc/socket_owner.h"
 
 #include <arpa/inet.h>
 #include <linux/inet_diag.h>
@@ -14,7 +14,7 @@
 #include "base/ascii.h"
 #include "rpc/socket.h"
 
-namespace grapevine::tools {
+namespace grapevine::rpc {
 
 namespace {
 
@@ -26,7 +26,7 @@ struct NetlinkMessage {
 
 // Sets the address and the port in network byte order.
 bool ReadSocketEnd(const base::Endpoint& endpoint, int family, std::uint32_t* address, std::uint16_t& port) {
-  const auto parts = rpc::SplitEndpoint(endpoint);
+  const auto parts = SplitEndpoint(endpoint);
   if (!parts) return false;
   port = htons(base::ParseNumber<std::uint16_t>(parts->port).value_or(0));
   return inet_pton(family, parts->host.c_str(), address) == 1;
@@ -46,7 +46,7 @@ std::optional<uid_t> FindOwnerInState(const base::Endpoint& client, const base::
   if (!ReadSocketEnd(client, family, id.idiag_src, id.idiag_sport)) return std::nullopt;
   if (!ReadSocketEnd(server, family, id.idiag_dst, id.idiag_dport)) return std::nullopt;
 
-  const rpc::Socket kernel(socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG));
+  const Socket kernel(socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG));
   if (!kernel.is_open() || send(kernel.descriptor(), &request, sizeof(request), 0) < 0) return std::nullopt;
   NetlinkMessage<inet_diag_msg> answer{};
   if (std::cmp_less(recv(kernel.descriptor(), &answer, sizeof(answer), 0), sizeof(answer))) return std::nullopt;
@@ -62,8 +62,8 @@ std::optional<uid_t> FindListenerOwner(const base::Endpoint& address) {
 bool IsThisUserOrRoot(std::optional<uid_t> user) { return user == geteuid() || user == uid_t{0}; }
 
 bool FindsOwnListener() {
-  const auto listener = rpc::Listen("127.0.0.1:0");
-  return listener && FindListenerOwner(rpc::LocalAddress(*listener).ToString()) == geteuid();
+  const auto listener = Listen("127.0.0.1:0");
+  return listener && FindListenerOwner(LocalAddress(*listener).ToString()) == geteuid();
 }
 
 }  // namespace
@@ -81,15 +81,12 @@ bool KnowsSocketOwners() {
   return knows;
 }
 
-base::Result<void> AdmitOwnChaincode(const base::Endpoint& client, const base::Endpoint& server) {
-  if (!KnowsSocketOwners() || IsOwnerOrRoot(client, server)) return {};
-  return base::Fail(base::ErrorCode::kDenied,
-                    "it is not a process of the user who has started the development network: run it as user {}",
-                    geteuid());
+bool IsOwnClient(const base::Endpoint& client, const base::Endpoint& server) {
+  return !KnowsSocketOwners() || IsOwnerOrRoot(client, server);
 }
 
 bool IsOwnService(const base::Endpoint& address) {
   return !KnowsSocketOwners() || IsThisUserOrRoot(FindListenerOwner(address));
 }
 
-}  // namespace grapevine::tools
+}  // namespace grapevine::rpc
