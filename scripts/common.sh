@@ -32,7 +32,7 @@ build() {
     esac
   done
   local folder=$builds/$preset compiler=${CXX:-}
-  case $preset in lint | fuzz* | package-arm64) compiler="" ;; esac # These need their own compiler.
+  case $preset in lint | fuzz* | package* | image) compiler="" ;; esac # These need their own compiler.
   [ -z "$compiler" ] || options+=("-DCMAKE_CXX_COMPILER=$compiler")
   # When CMake itself notices another compiler, it forgets the preset's settings. It refuses a folder that has moved.
   local configured="$compiler in $root"

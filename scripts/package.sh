@@ -17,8 +17,9 @@ fi
 if [ "$option" = --arm64 ] && [ "$(uname -m)" != x86_64 ]; then fail "--arm64 cross-compiles on x86-64; here, leave it out"; fi
 
 sections=(build libraries packages)
-[ "$option" = --deb-only ] || sections+=(image example archive)
+[ "$option" = --deb-only ] || sections+=(image archive)
 [ "$option" != --arm64 ] || sections+=(arm64)
+[ "$option" = --deb-only ] || command -v npm >/dev/null || fail "the npm package needs npm; put it on the PATH, or pass --deb-only"
 install_packages "${sections[@]}"
 
 build package -DCMAKE_INSTALL_PREFIX=/usr >&2

@@ -42,6 +42,11 @@ mock getconf 'echo glibc 2.40'
 expect "^error: no usable package manager$line$" ''
 mock npm true
 expect 'build/demo .*COMPILER=other' '' GRAPEVINE_TOOLCHAIN=system CXX=other++
+# The packages must run with Debian's libstdc++, so CXX does not replace their compiler.
+for preset in package image; do
+  output=$(env -i PATH="$work/bin" CXX=other++ bash -c ". scripts/common.sh; build $preset" 2>&1) || true
+  [[ $output == *"--preset $preset "* && $output != *other++* ]] || fail "the preset $preset: $output"
+done
 mock apt-get true
 expect '-B build/demo' "sudo $line apt-get update.*install.* clang-22"
 expect '-B build/demo' '' GRAPEVINE_INSTALL=no
