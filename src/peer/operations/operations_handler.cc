@@ -152,7 +152,7 @@ OperationsResponse OperationsHandler::Network(const OperationsRequest& request) 
 OperationsResponse OperationsHandler::LogSpec(const OperationsRequest& request) {
   if (IsRead(request.method)) return AsJson(200, {{"spec", sources_.log.spec().ToString()}});
   if (request.method != "PUT") return WrongMethod("GET, HEAD, PUT");
-  // At `debug` the log has chaincodes' errors, which can quote private data.
+  // The level `debug` logs chaincodes' errors, which can quote private data.
   if (request.is_other_user) {
     CountRefused("other_user");
     return Text(401,
