@@ -128,7 +128,7 @@ func average(samples []sample, peer string) (mean usage) {
 	return mean
 }
 
-// checkGrowth also reports the figures of the reference, which show whether the machine itself has become slower.
+// checkGrowth compares the CPU time with that of the reference, because a busier machine makes both peers slower.
 func checkGrowth(samples []sample, peer, reference string) result {
 	what := peer + " does not grow from the second quarter of the run to the last"
 	quarter := len(samples) / 4
@@ -146,7 +146,8 @@ func checkGrowth(samples []sample, peer, reference string) result {
 		return result{what, notChecked, "the run is shorter than two hours: " + evidence}
 	}
 	before, after := average(second, peer), average(last, peer)
-	if max(after.memory/before.memory, after.files/before.files, after.cpu/before.cpu) <= maxGrowth {
+	slowdown := max(1, average(last, reference).cpu/average(second, reference).cpu)
+	if max(after.memory/before.memory, after.files/before.files, after.cpu/before.cpu/slowdown) <= maxGrowth {
 		return resultOf(what, evidence, nil)
 	}
 	return resultOf(what, "", errors.New(evidence))
