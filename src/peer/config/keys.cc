@@ -535,8 +535,8 @@ constexpr ConfigKey kKeys[] = {
     Path({"operations.tls.clientRootCAs.files", kRaw, "operations",
           &At<&C::operations, &O::tls, &T::client_root_ca_files>, "CAs of the certificates of those clients"}),
     {"grapevine.operations.trustAllHosts", kRaw, "operations", &At<&C::operations, &O::trust_all_hosts>,
-     "without operations.tls, /logspec and the page of the network are served to other machines and users, and under "
-     "any host name"},
+     "without operations.tls, /logspec and the page of the network are served to other machines and under any host "
+     "name, and any user may change log levels"},
     {"grapevine.coreDumps", kRaw, "operations", &At<&C::allows_core_dumps>,
      "a crash may write a core dump, which has keys and private data, and the peer's user may attach a debugger"},
     OneOf({"metrics.provider", kRaw, "operations", &At<&C::operations, &O::metrics_provider>,

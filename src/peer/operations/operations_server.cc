@@ -48,7 +48,7 @@ bool IsRemote(const OperationsOptions& options, const base::HttpRequest& request
 // Reads do not depend on the user, so they do not ask the kernel.
 bool IsPutOfOtherUser(const OperationsOptions& options, const base::HttpRequest& request) {
   return request.method == "PUT" && !options.tls && !options.trust_all_hosts &&
-         !rpc::IsOwnClient(request.client, request.server);
+         !rpc::IsOwnerOrRoot(request.client, request.server);
 }
 
 // The address that the client has reached is no web site's name.

@@ -40,8 +40,8 @@ struct OperationsOptions {
   base::Endpoint listen_address = "127.0.0.1:9443";  // port 0: any
   std::optional<OperationsTls> tls;                  // none: plaintext
   OperationsLimits limits;
-  // Opens /logspec and the page to other hosts and users when there is no TLS. Otherwise they are for this machine
-  // only.
+  // Opens /logspec and the page to other hosts when there is no TLS, and lets any user change log levels. Otherwise
+  // they are for this machine only.
   bool trust_all_hosts = false;
   // Gives OperationsSources::routes the requests of every method and host, because the routes check access themselves.
   bool has_guarded_routes = false;
