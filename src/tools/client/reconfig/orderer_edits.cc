@@ -194,7 +194,7 @@ Result<void> AddOrderer(Draft& draft, const OrdererEdit& edit) {
   if (edit.omits_endpoint) return {};
   if (is_new)
     draft.notes.emplace_back(
-        "calls that reach its endpoint fail until it has joined; --no-endpoint leaves that for a repeat");
+        "clients that dial its endpoint fail until it has joined; --no-endpoint leaves that for a repeat");
   AddEndpoint(draft.channel, added.msp_id(), edit.endpoint.empty() ? edit.address : edit.endpoint);
   return {};
 }
