@@ -46,7 +46,10 @@ class Network {
         this.process.emit('output');
       });
     }
-    test.after(() => this.stop('SIGKILL'));
+    test.after(() => {
+      if (this.awaited) console.error(`The test has ended while it waited for ${this.awaited}:\n${this.output}`);
+      return this.stop('SIGKILL');
+    });
   }
 
   static async start(test, args, options) {
@@ -57,9 +60,11 @@ class Network {
 
   // Waits for output that comes after what was waited for before.
   async says(pattern) {
+    this.awaited = pattern;
     for (let isClosed = false; ; ) {
       const match = pattern.exec(this.output.slice(this.taken));
       if (match) {
+        this.awaited = undefined;
         this.taken += match.index + match[0].length;
         return match;
       }
