@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <filesystem>
 #include <memory>
 #include <set>
@@ -134,6 +135,24 @@ TEST_F(SourceFilesTest, OldOutputThatTheFirstBuildRemovesIsNoEdit) {
   Put("cc/targets.txt", "edited");
   watch.EndBuild();
   EXPECT_THAT(watch.BeginBuild(), ElementsAre(root_ + "/cc/targets.txt"));
+}
+
+TEST_F(SourceFilesTest, WhatIsWrittenBeforeTheListIsReadIsNoticed) {
+  for (const char* path : {"cc/index.js", "out/other"}) Put(path);
+  runtime::EventLoop loop;
+  SourceWatch watch(loop, root_ + "/cc", root_ + "/out", "");
+  watch.BeginBuild();
+  const std::string list = root_ + "/out/sources";
+  Put("out/sources", fmt::format("below * {0}/cc\nbelow * {0}/model\n", root_));
+  // The file system's clock may not have ticked yet when the next files are written.
+  std::filesystem::last_write_time(list, std::filesystem::last_write_time(list) - std::chrono::seconds(1));
+  Put("model/built.js");
+  Put("model/saved.ts");
+  watch.EndBuild();
+  EXPECT_THAT(watch.BeginBuild(), ElementsAre(root_ + "/model/saved.ts"));
+  Put("model/built.js", "built again");
+  watch.EndBuild();
+  EXPECT_FALSE(watch.has_changed());
 }
 
 TEST(SourceChangesTest, WhatABuildWritesNeedsNoBuildButAnEditDuringItDoes) {

@@ -27,6 +27,11 @@ std::shared_ptr<const IgnoreRules> RulesAbove(const std::string& root) {
   return rules;
 }
 
+bool IsNewerThanList(const struct stat& file, const SourceList& list) {
+  return list.listed_at && std::pair(file.st_ctim.tv_sec, file.st_ctim.tv_nsec) >
+                               std::pair(list.listed_at->tv_sec, list.listed_at->tv_nsec);
+}
+
 }  // namespace
 
 std::vector<std::string> ListIgnoringFoldersAbove(const std::string& root) {
@@ -216,7 +221,8 @@ void SourceFiles::Compare(const std::string& path, Folder& folder, const std::se
     ++count_;
     SourceWrite write{.path = full, .after = file.content, .is_input = file.is_input};
     if (!known.empty()) write.before = known.mapped().content;
-    if (write.before ? is_written || write.before != write.after : !is_following) listener_.written(write);
+    const bool is_new = !is_following || (found.contains(name) && IsNewerThanList(status, list_));
+    if (write.before ? is_written || write.before != write.after : is_new) listener_.written(write);
   }
   for (const auto& [name, file] : before) {
     const std::string full = path + "/" + name;

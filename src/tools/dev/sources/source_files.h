@@ -41,6 +41,8 @@ struct SourceList {
   std::set<std::string> files{};               // "file PATH": it counts in any case, and may appear later
   std::set<std::string> used{};                // "used PATH": likewise, and the running processes depend on it
   std::set<std::string> written{};             // "written PATH": the processes write it, so it does not count
+  // The builder has named the folders at this time of the file system's clock, if it has named any.
+  std::optional<timespec> listed_at{};
 
   // Adds lines of the forms above, and passes over others.
   void Add(std::string_view lines);
@@ -69,7 +71,8 @@ class SourceFiles {
 
   const SourceList& list() const { return list_; }
   bool is_over_limit() const { return count_ + folders_.size() >= kMaxSourceFiles; }
-  // Reads all folders that the list leads to. A file that begins or ceases to count is no change.
+  // Reads all folders that the list leads to. A file that begins or ceases to count is no change, unless it is in a
+  // listed folder and was written after `listed_at`. So it does not matter how late the list is read.
   void Follow(SourceList list);
   // Reads one folder again, and those that have appeared in it.
   void Read(const std::string& folder);

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <sys/inotify.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -106,6 +107,7 @@ void SourceWatch::Look(std::size_t further_files) {
   listed_ = std::move(listed);
   SourceList list;
   list.Add(listed_);
+  if (struct stat file{}; stat((output_ + "/sources").c_str(), &file) == 0) list.listed_at = file.st_mtim;
   const bool skips_others = list.skipped != files_.list().skipped;
   files_.Follow(std::move(list));
   if (skips_others) changes_.ForgetSkipped(files_.list());
