@@ -1,5 +1,15 @@
 # What is installed for other programs.
 
+# grapevine_find_gcc_release(VARIABLE): the release of GCC whose standard library this build uses. base/result.h compares
+# it with that of the program.
+function(grapevine_find_gcc_release variable)
+  separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -x c++ -include version -E -dM /dev/null
+                  OUTPUT_VARIABLE macros COMMAND_ERROR_IS_FATAL ANY)
+  string(REGEX MATCH "_GLIBCXX_RELEASE ([0-9]+)" unused "${macros}")
+  set(${variable} ${CMAKE_MATCH_1} PARENT_SCOPE)
+endfunction()
+
 # grapevine_install(NAME...): libraries and headers of these components, as Grapevine::NAME for find_package(Grapevine)
 # and together as `grapevine` for pkg-config.
 function(grapevine_install)
@@ -13,6 +23,8 @@ function(grapevine_install)
             ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
     list(PREPEND libraries -lgrapevine_${name})
   endforeach()
+  grapevine_find_gcc_release(GRAPEVINE_GCC_RELEASE)
+  target_compile_definitions(grapevine_base INTERFACE $<INSTALL_INTERFACE:GRAPEVINE_GCC_RELEASE=${GRAPEVINE_GCC_RELEASE}>)
   # The includes are followed when installing, so that an edit of a header does not configure the build again.
   install(CODE "set(PROJECT_SOURCE_DIR \"${PROJECT_SOURCE_DIR}\")
                 include(\"${PROJECT_SOURCE_DIR}/cmake/GrapevineHeaders.cmake\")

@@ -69,5 +69,5 @@ set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libgrapevine-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_DESCRIPTION "libraries to embed a peer of Hyperledger Fabric networks
 Static libraries, headers, files for CMake and pkg-config, and examples.")
-set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "pkg-config, ${libraries}")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "g++, pkg-config, ${libraries}")
 include(CPack)

@@ -14,9 +14,13 @@ trap finish EXIT
 . "$source/tests/processes/common.sh"
 fail() { echo "$*" >&2; exit 1; }
 quietly() { "$@" > "$work/log" 2>&1 || { cat "$work/log" >&2; exit 1; }; }
+# The installed libraries need the release of GCC that built them.
+compiler=c++ other_compiler=/usr/bin/g++
+if grep -q '^GRAPEVINE_FOR_DEBIAN:.*=ON' "$build/CMakeCache.txt"; then compiler=/usr/bin/g++ other_compiler=c++; fi
+installed=(-G Ninja -DCMAKE_PREFIX_PATH="$work/prefix" -DCMAKE_CXX_COMPILER="$compiler")
 built_by_pkg_config() { # built_by_pkg_config EXAMPLE: to $work/EXAMPLE
   # shellcheck disable=SC2046,SC2086
-  quietly c++ "$source/examples/$1/main.cc" -o "$work/$1" ${LDFLAGS:-} $(PKG_CONFIG_PATH="$pc" pkg-config --cflags --libs grapevine)
+  quietly $compiler "$source/examples/$1/main.cc" -o "$work/$1" ${LDFLAGS:-} $(PKG_CONFIG_PATH="$pc" pkg-config --cflags --libs grapevine)
 }
 hashes_file() { # hashes_file PROGRAM
   [ "$("$1" "$source/LICENSE")" = "$(sha256sum < "$source/LICENSE" | cut -d ' ' -f 1)" ] || fail "$1 prints another hash"
@@ -26,12 +30,21 @@ hashes_file() { # hashes_file PROGRAM
 DESTDIR=$work quietly cmake --install "$build" --prefix /prefix
 pc=$(dirname "$(find "$work/prefix" -name grapevine.pc)")
 for example in print_blocks hash_file; do
-  quietly cmake -S "$source/examples/$example" -B "$work/installed/$example" -G Ninja -DCMAKE_PREFIX_PATH="$work/prefix"
+  quietly cmake -S "$source/examples/$example" -B "$work/installed/$example" "${installed[@]}"
   quietly cmake --build "$work/installed/$example"
   built_by_pkg_config $example
 done
 hashes_file "$work/installed/hash_file/hash_file"
 hashes_file "$work/hash_file"
+release_of() { "$1" -dumpversion | cut -d . -f 1; }
+if command -v $other_compiler > /dev/null && [ "$(release_of $other_compiler)" != "$(release_of $compiler)" ]; then
+  is_refused() { ! "$@" > "$work/log" 2>&1 && grep -q 'need the release of GCC that built them' "$work/log"; }
+  # shellcheck disable=SC2046
+  is_refused $other_compiler -fsyntax-only "$source/examples/hash_file/main.cc" $(PKG_CONFIG_PATH="$pc" pkg-config --cflags grapevine) ||
+    fail "$other_compiler is not refused with pkg-config"
+  quietly cmake -S "$source/examples/hash_file" -B "$work/other" "${installed[@]}" -DCMAKE_CXX_COMPILER=$other_compiler
+  is_refused cmake --build "$work/other" || fail "$other_compiler is not refused with CMake"
+fi
 
 # As a part of the project. Both ways compile the same files to the same places, so that it is done once.
 export CCACHE_BASEDIR=$work CCACHE_NOHASHDIR=1
@@ -60,7 +73,7 @@ linked=$(grep -oP 'libgrapevine_\K[a-z]+' "$work/commands" | sort -u | xargs)
 ! grep -E ' -c .*/src/gossip/' "$work/commands" || fail "the libraries are compiled file by file"
 peer_only='rocksdb|leveldb|libicu|microhttpd'
 ! grep -iE "$peer_only" "$work/commands" "$work/planned/CMakeCache.txt" || fail "gossip needs a dependency of the peer"
-quietly cmake -S "$source/examples/gossip_member" -B "$work/member" -G Ninja -DCMAKE_PREFIX_PATH="$work/prefix"
+quietly cmake -S "$source/examples/gossip_member" -B "$work/member" "${installed[@]}"
 quietly cmake --build "$work/member"
 if grep -qx GRAPEVINE_JOIN_LIBRARIES:BOOL=OFF "$build/CMakeCache.txt"; then # A joined build has only one archive.
   ! grep -iE "$peer_only" "$work/member"/{build.ninja,CMakeCache.txt} || fail "the installed gossip needs a dependency of the peer"

@@ -7,6 +7,14 @@
 #include <string>
 #include <utility>
 
+// The installed libraries name the release of GCC that built them. Types of C++23, such as std::move_only_function,
+// have another layout in other releases, so the program would crash.
+#ifdef GRAPEVINE_GCC_RELEASE
+static_assert(_GLIBCXX_RELEASE == GRAPEVINE_GCC_RELEASE,
+              "Grapevine's libraries need the release of GCC that built them. For libgrapevine-dev, compile with "
+              "/usr/bin/g++. For another compiler, add Grapevine's sources with FetchContent.");
+#endif
+
 namespace grapevine::base {
 
 // What kind of failure it is, for code that reacts; `Error::message` is for people.
