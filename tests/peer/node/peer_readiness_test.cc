@@ -252,6 +252,15 @@ TEST_F(ReadyPeerTest, ClientsAreSentElsewhereForAsLongAsAFaultLasts) {
   EXPECT_TRUE(KeepsClient());
 }
 
+TEST_F(ReadyPeerTest, ClientsStayWhileTheirCallsAreHeld) {
+  ASSERT_TRUE(IsReadyAfter(1min));
+  peer_.gate().Close({}, [] {});
+  condition_.faults = {{.component = "store", .reason = "it is being opened"}};
+  EXPECT_TRUE(KeepsClient());
+  peer_.gate().Open();
+  EXPECT_FALSE(KeepsClient());
+}
+
 TEST_F(ReadyPeerTest, EachDiskErrorOfThePrivateStoreStartsACheckAndLastsUntilAWriteSucceeds) {
   base::Result<void> written;
   int checks = 0;

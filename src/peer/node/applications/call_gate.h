@@ -38,6 +38,7 @@ class CallGate final : public base::Server {
   void Close(base::Duration patience, base::Task idle);
   // Passes the waiting calls on, and forgets `idle`. A call whose method has no handler ends with UNAVAILABLE.
   void Open();
+  bool is_closed() const { return is_closed_; }
 
  private:
   class Call;

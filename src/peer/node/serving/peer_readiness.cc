@@ -46,8 +46,10 @@ PeerReadiness::PeerReadiness(base::Environment environment, PeerCore& peer, base
 }
 
 // A load balancer routes only new connections, and gRPC's clients keep theirs for ever. A drain has its own schedule.
+// The gate is closed so that clients can stay while the node is replaced.
 void PeerReadiness::CheckPeriodically() {
-  const bool keeps_clients = Check().empty() || !was_ready_ || peer_.is_draining() || peer_.node() == nullptr;
+  const bool keeps_clients =
+      Check().empty() || !was_ready_ || peer_.is_draining() || peer_.node() == nullptr || peer_.gate().is_closed();
   const base::SteadyTime now = environment_.executor.Now();
   if (keeps_clients || now >= next_redirect_) {
     next_redirect_ = now + kRedirectInterval;
