@@ -56,8 +56,8 @@ Json Usage() {
   Json json = {{"cpu", Seconds(usage.ru_utime) + Seconds(usage.ru_stime)}};
   std::ifstream status("/proc/self/status");
   for (std::string line; std::getline(status, line);) {
-    if (line.starts_with("VmRSS:")) json["rss_kb"] = std::atol(line.c_str() + 6);
-    if (line.starts_with("Threads:")) json["threads"] = std::atol(line.c_str() + 8);
+    if (line.starts_with("VmRSS:")) json["rss_kb"] = std::stol(line.substr(6));
+    if (line.starts_with("Threads:")) json["threads"] = std::stol(line.substr(8));
   }
   return json;
 }
