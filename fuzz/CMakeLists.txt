@@ -11,6 +11,7 @@ foreach(source ${targets})
     grapevine_ordering grapevine_testnet)
   target_include_directories(${name} PRIVATE ${GRAPEVINE_TEST_ROOTS})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+  target_compile_options(${name} PRIVATE -Wno-unused-value)  # A target calls parsers only to see whether they crash.
 endforeach()
 target_sources(signature_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/tests/common/crypto/p256_cases.cc)
 target_link_libraries(signature_fuzz PRIVATE OpenSSL::Crypto)
