@@ -18,6 +18,7 @@ await_line() {
 add_libraries() {
   local library
   for library in $(ldd "${@:2}" | grep -oP '(?<=\s)/\S+'); do install -D "$library" "$1$library"; done
+  install -D -m 644 /etc/ld.so.cache "$1/etc/ld.so.cache" # It finds libraries outside the usual folders, such as a newer GCC has.
 }
 
 # add_program ROOT PROGRAM NAME
