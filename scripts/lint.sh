@@ -22,7 +22,8 @@ analyser=""
 without_analyser=",-clang-analyzer-*"
 # --changed leaves out these checks, which take nearly half of the time. So it does not report a parameter that is copied needlessly.
 without_slow=",-performance-unnecessary-value-param,-misc-unused-using-decls,-bugprone-stringview-nullptr,-bugprone-standalone-empty"
-for_tests=$without_analyser",-performance-*"
+# Tests seed their generators on purpose, and their fixtures may reuse a name such as the private Run of GoogleTest.
+for_tests=$without_analyser",-performance-*,-bugprone-random-generator-seed,-bugprone-derived-method-shadowing-base-method"
 base=""
 declare -A former_name=()
 code_of() { sed -E '/^#include/d; s,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; }
