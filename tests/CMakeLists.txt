@@ -3,6 +3,9 @@ find_package(GTest REQUIRED)
 
 # Tests spend their time in the libraries, so their own code is compiled in the quickest way (CONTRIBUTING.md).
 add_compile_options(-O0)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # Unoptimised, GCC 16 suspects temporaries that && or || may not construct.
+  add_compile_options(-Wdangling-pointer=1)
+endif()
 if(GRAPEVINE_IS_HARDENED)  # Some releases of glibc warn of this macro without optimisation.
   add_compile_options(-Wp,-U_FORTIFY_SOURCE)
 endif()
