@@ -13,7 +13,7 @@ trap '[ $? = 0 ] || describe_failure >&2 || true' EXIT
 
 # The user `deployer` may manage the chart's objects, but not read pods.
 make_deployer() {
-  quietly kubectl create role deployer --verb '*' --resource secrets,configmaps,services,serviceaccounts,statefulsets,deployments,poddisruptionbudgets
+  quietly kubectl create role deployer --verb '*' --resource secrets,configmaps,services,serviceaccounts,statefulsets,deployments,poddisruptionbudgets,networkpolicies
   quietly kubectl create rolebinding deployer --role deployer --user deployer
   quietly kubectl wait --timeout 5m --for create configmap/kube-root-ca.crt
 }
