@@ -72,7 +72,7 @@ class SourceFiles {
   const SourceList& list() const { return list_; }
   bool is_over_limit() const { return count_ + folders_.size() >= kMaxSourceFiles; }
   // Reads all folders that the list leads to. A file that begins or ceases to count is no change, unless it is in a
-  // listed folder and was written after `listed_at`. So it does not matter how late the list is read.
+  // listed folder and was written after `listed_at`. It is then reported as a new file.
   void Follow(SourceList list);
   // Reads one folder again, and those that have appeared in it.
   void Read(const std::string& folder);
