@@ -268,7 +268,9 @@ class FabricStoresWorld {
 
   void StoreBlock() {
     const std::uint64_t number = chain.height() - 1;
-    if (state_ != nullptr) EXPECT_TRUE(state_->Write({{{Key("s"), Version(number)}}}, false));
+    if (state_ != nullptr) {
+      EXPECT_TRUE(state_->Write({{{Key("s"), Version(number)}}}, false));
+    }
     if (number == 0) return;
     const base::Bytes block = chain.View(chain.height())->Read(number).value();
     std::string record;

@@ -55,7 +55,9 @@ class RaceDetectionTest : public ::testing::Test {
           EXPECT_TRUE(index.Write(batch, false));
           EXPECT_EQ(index.Get(key).value(), value);
           EXPECT_TRUE(index.Scan("k", [&](base::ByteView, base::ByteView found) { return found == value; }));
-          if (step % 100 == 20 * thread) EXPECT_TRUE(compact());
+          if (step % 100 == 20 * thread) {
+            EXPECT_TRUE(compact());
+          }
         }
       });
     }
