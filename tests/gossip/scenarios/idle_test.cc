@@ -1,4 +1,4 @@
-// A network in which nothing happens for a year. What is periodic is rare here, so that it takes no time.
+// A network in which nothing happens for a day. That outlasts the hour after which unused identities are forgotten.
 #include <gtest/gtest.h>
 
 #include "simulation/peer_network.h"
@@ -11,32 +11,11 @@ using namespace std::chrono_literals;
 using simulation::PeerNetwork;
 using simulation::PeerNetworkOptions;
 
-constexpr int kRarer = 2000;
-constexpr base::Duration kMonth = std::chrono::hours(24 * 30);
-
-PeerNetworkOptions IdleOptions() {
-  PeerNetworkOptions options{.peers = {2, 1}};
-  options.host.wall_offset = -14 * kMonth;  // certificates are valid all the time
-  channel::GossipConfig& gossip = options.gossip;
-  node::ChannelSettings& channel = options.channel;
-  for (base::Duration* interval :
-       {&gossip.membership.alive_interval, &gossip.membership.alive_expiration, &gossip.membership.reconnect_interval,
-        &gossip.membership.publish_cert_period, &gossip.membership.sync_interval,
-        &gossip.channel.publish_state_info_interval, &gossip.channel.request_state_info_interval,
-        &gossip.channel.leader_alive_threshold, &gossip.channel.pull.pull_interval,
-        &gossip.identity_exchange.pull.pull_interval, &gossip.identities.usage_threshold,
-        &gossip.comm.alive_expiration_timeout, &channel.election.leader_alive_threshold, &channel.state.check_interval,
-        &channel.supply.interval, &channel.supply.cut_off_after}) {
-    *interval *= kRarer;
-  }
-  return options;
-}
-
-TEST(IdleScenario, AYearChangesNothing) {
-  PeerNetwork network(1, IdleOptions());
+TEST(IdleScenario, ADayChangesNothing) {
+  PeerNetwork network(1, PeerNetworkOptions{.peers = {2, 1}});
   network.StartAll();
   network.Order();
-  network.RunFor(kMonth);
+  network.RunFor(10min);
   ASSERT_TRUE(network.OneLeaderEach());
   ASSERT_TRUE(network.AllHave(2));
   const auto leaders = network.Leaders(0);
@@ -47,9 +26,9 @@ TEST(IdleScenario, AYearChangesNothing) {
     metrics.push_back(network.peer(i).host().metrics().Snapshot().size());
   }
 
-  network.RunFor((testing::Quick() ? 1 : 12) * kMonth);
+  network.RunFor(testing::Quick() ? 2h : 24h);
   EXPECT_EQ(network.Leaders(0), leaders);
-  EXPECT_EQ(network.orderer(0).requests().size(), requests) << "the streams of the first month";
+  EXPECT_EQ(network.orderer(0).requests().size(), requests) << "the streams of the first minutes";
   EXPECT_LE(network.world().scheduler().pending(), pending + 10);
   for (std::size_t i = 0; i < network.size(); ++i) {
     simulation::NodePeer& peer = network.peer(i);
