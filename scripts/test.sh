@@ -6,6 +6,8 @@
 #   scripts/test.sh --beside-asan   of those, the ones that CI does not leave to the preset asan
 #   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
+#   scripts/test.sh --without REGEX leaves out the tests with such names
+#   scripts/test.sh --build-only    runs no test
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
 #   scripts/test.sh --kill N        kills a real peer N times at random moments while it stores blocks (20 in every run)
 #   scripts/test.sh --seed N        the first seed of the simulated tests (a failure prints its seed)
@@ -18,12 +20,16 @@ kills=0
 extended=OFF
 leave_to_asan=OFF
 selection=()
+without=()
+build_only=false
 while [ $# -gt 0 ]; do
   case $1 in
     --all) presets=(test optimised asan tsan) ;;
     --extended) extended=ON ;;
     --only-extended) extended=ON selection=(--label-regex extended) ;;
     --beside-asan) extended=ON leave_to_asan=ON selection=(--label-regex extended --label-exclude left-to-asan) ;;
+    --without) without=(--exclude-regex "${2:?--without needs an expression}"); shift ;;
+    --build-only) build_only=true ;;
     --repeat) repeat=${2:?--repeat needs a number}; shift ;;
     --kill) kills=${2:?--kill needs a number}; shift ;;
     --seed) export GRAPEVINE_SEED=${2:?--seed needs a number}; shift ;;
@@ -52,7 +58,7 @@ run_tests() {
   local -x GRAPEVINE_TIMES=$root/$builds/$1/times.txt
   : >"$GRAPEVINE_TIMES"
   ctest --test-dir "$builds/$1" --output-on-failure --no-tests=error -j "$(jobs_that_fit $megabytes_of_test $(($(nproc) + 1)))" --timeout 900 \
-    --output-junit "$root/$builds/$1/results.xml" "${selection[@]}" "${@:2}"
+    --output-junit "$root/$builds/$1/results.xml" "${selection[@]}" "${without[@]}" "${@:2}"
   say "CPU seconds of each test"
   awk '{ print $1 "=" $2 + $3; all += $2 + $3 } END { print "all=" all }' "$GRAPEVINE_TIMES" | sort -t= -k2nr | xargs -n 6 >&2
 }
@@ -71,6 +77,7 @@ repeat_tests() {
 
 for preset in "${presets[@]}"; do
   build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended -DGRAPEVINE_LEAVE_TO_ASAN=$leave_to_asan
+  if $build_only; then continue; fi
   say "testing $preset"
   export GRAPEVINE_SKIPS=$root/$builds/$preset/skipped.txt
   : >"$GRAPEVINE_SKIPS"
@@ -86,4 +93,4 @@ for preset in "${presets[@]}"; do
   fi
   scripts/skips.sh "$GRAPEVINE_SKIPS" "$builds/$preset/results.xml"
 done
-[ $extended = ON ] || say "passed; scripts/test.sh --extended adds the other tests, which take several times as long"
+[ $extended = ON ] || $build_only || say "passed; scripts/test.sh --extended adds the other tests, which take several times as long"

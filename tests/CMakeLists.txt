@@ -88,10 +88,7 @@ grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LAB
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*"
   IO_THREADS "-*/cpp:Crossing*:*SessionTest.*:GoCertificates.*")
-grapevine_test(runtime DEPENDS runtime standalone embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback EXTENDED "GoLevelDbTest.*:*.ASetMayBeAsLargeAsAMessage")
-if(TEST runtime)
-  set_tests_properties(runtime PROPERTIES COST 20)  # The longest test starts first.
-endif()
+grapevine_test(runtime DEPENDS runtime standalone embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback SHARDS 2 EXTENDED "GoLevelDbTest.*:*.ASetMayBeAsLargeAsAMessage")
 grapevine_test(token DEPENDS runtime testnet LABELS loopback)
 if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
   grapevine_test(style LABELS static EXTENDED SourceTree.IsFormatted)

@@ -22,6 +22,8 @@ jobs:
             command: .ci/run release
           - name: sweeps
             command: .ci/run sweeps
+          - name: tsan
+            command: .ci/run --full tsan
           - name: lint
             command: scripts/lint.sh --release
           - name: fuzzing

@@ -4,7 +4,7 @@ add_test(NAME dev COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test.sh $<TARGET_FILE:
 set_tests_properties(dev PROPERTIES LABELS loopback TIMEOUT 1800 COST 30)
 add_test(NAME dev-earlier-folder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_folder_test.sh $<TARGET_FILE:grapevine>
          $<TARGET_FILE:store_chaincode> ${PROJECT_SOURCE_DIR}/tests/data)
-set_tests_properties(dev-earlier-folder PROPERTIES LABELS loopback TIMEOUT 600 SKIP_RETURN_CODE 77)
+set_tests_properties(dev-earlier-folder PROPERTIES LABELS loopback TIMEOUT 600 COST 10 SKIP_RETURN_CODE 77)
 add_test(NAME dev-deploy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
 set_tests_properties(dev-deploy PROPERTIES LABELS loopback TIMEOUT 600 COST 10)
 add_test(NAME dev-fork COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fork_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
