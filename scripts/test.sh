@@ -6,7 +6,7 @@
 #   scripts/test.sh --beside-asan   of those, the ones that CI does not leave to the preset asan
 #   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
-#   scripts/test.sh --without REGEX leaves out the tests with such names
+#   scripts/test.sh --brief         asan records no stacks of allocations, and tsan leaves out most tests of the tools
 #   scripts/test.sh --build-only    runs no test
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
 #   scripts/test.sh --kill N        kills a real peer N times at random moments while it stores blocks (20 in every run)
@@ -20,7 +20,7 @@ kills=0
 extended=OFF
 leave_to_asan=OFF
 selection=()
-without=()
+brief=false
 build_only=false
 while [ $# -gt 0 ]; do
   case $1 in
@@ -28,7 +28,7 @@ while [ $# -gt 0 ]; do
     --extended) extended=ON ;;
     --only-extended) extended=ON selection=(--label-regex extended) ;;
     --beside-asan) extended=ON leave_to_asan=ON selection=(--label-regex extended --label-exclude left-to-asan) ;;
-    --without) without=(--exclude-regex "${2:?--without needs an expression}"); shift ;;
+    --brief) brief=true ;;
     --build-only) build_only=true ;;
     --repeat) repeat=${2:?--repeat needs a number}; shift ;;
     --kill) kills=${2:?--kill needs a number}; shift ;;
@@ -51,6 +51,11 @@ else
 fi
 export ASAN_OPTIONS=detect_leaks=1:abort_on_error=1 UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
 export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0"
+tsan_selection=()
+if $brief; then
+  ASAN_OPTIONS+=:malloc_context_size=2 # With fewer frames, leaks are not reported.
+  tsan_selection=(--exclude-regex '^(cli-.*|dev|dev-fork|dev-earlier-folder|dev-proxy|peer|channel-changes)$')
+fi
 
 # run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
@@ -58,7 +63,7 @@ run_tests() {
   local -x GRAPEVINE_TIMES=$root/$builds/$1/times.txt
   : >"$GRAPEVINE_TIMES"
   ctest --test-dir "$builds/$1" --output-on-failure --no-tests=error -j "$(jobs_that_fit $megabytes_of_test $(($(nproc) + 1)))" --timeout 900 \
-    --output-junit "$root/$builds/$1/results.xml" "${selection[@]}" "${without[@]}" "${@:2}"
+    --output-junit "$root/$builds/$1/results.xml" "${selection[@]}" "${@:2}"
   say "CPU seconds of each test"
   awk '{ print $1 "=" $2 + $3; all += $2 + $3 } END { print "all=" all }' "$GRAPEVINE_TIMES" | sort -t= -k2nr | xargs -n 6 >&2
 }
@@ -86,8 +91,10 @@ for preset in "${presets[@]}"; do
     continue
   elif [ "$repeat" -gt 0 ]; then
     repeat_tests "$preset"
-  elif [[ $preset == @(asan|tsan|debug) ]]; then
+  elif [[ $preset == @(asan|debug) ]]; then
     GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests "$preset"
+  elif [ "$preset" = tsan ]; then
+    GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests tsan "${tsan_selection[@]}"
   else
     run_tests "$preset"
   fi

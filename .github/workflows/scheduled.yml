@@ -22,6 +22,8 @@ jobs:
             command: .ci/run release
           - name: sweeps
             command: .ci/run sweeps
+          - name: asan
+            command: .ci/run --full asan
           - name: tsan
             command: .ci/run --full tsan
           - name: lint
