@@ -12,6 +12,7 @@ option(GRAPEVINE_JOIN_TESTS "Compile the tests in a few units of one program, al
 option(GRAPEVINE_PRECOMPILE "Precompile common headers in the preset separate (clang only)" OFF)
 option(GRAPEVINE_EXTENDED_TESTS "Also build and run the slow tests, and those that need a browser, PostgreSQL, SoftHSM, Go or npm" OFF)
 option(GRAPEVINE_LEAVE_TO_ASAN "Leave out the extended tests that CI runs only with sanitizers" OFF)
+option(GRAPEVINE_TEST_TOOLS "Test the command and the tools too; without them, build the target all_tests alone" ON)
 set(GRAPEVINE_TEST_FOLDERS "" CACHE STRING "The folders of tests/ whose GoogleTest cases are built; empty means all")
 set(GRAPEVINE_EDITED "" CACHE STRING "The library that is compiled file by file, with its tests")
 set(GRAPEVINE_COVERAGE "" CACHE STRING "The libraries whose branches llvm-cov counts (clang only)")

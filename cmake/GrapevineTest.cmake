@@ -9,6 +9,8 @@ if(GRAPEVINE_JOIN_TESTS)
   if(GRAPEVINE_COVERAGE)  # Here the instrumented copies must win, and libraries that no test uses are not built.
     list(TRANSFORM GRAPEVINE_COVERAGE PREPEND grapevine_ OUTPUT_VARIABLE libraries)
     target_link_libraries(all_tests PRIVATE "$<LINK_ONLY:${libraries}>")
+  elseif(NOT GRAPEVINE_TEST_TOOLS)
+    set(libraries grapevine_base)  # It has all joined units.
   endif()
   foreach(library ${libraries})
     target_link_options(all_tests PRIVATE $<TARGET_FILE:${library}>)

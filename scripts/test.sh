@@ -6,7 +6,7 @@
 #   scripts/test.sh --beside-asan   of those, the ones that CI does not leave to the preset asan
 #   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
-#   scripts/test.sh --brief         asan records no stacks of allocations, and tsan leaves out most tests of the tools
+#   scripts/test.sh --brief         asan records no stacks of allocations, and tsan tests the peer without the command and the tools
 #   scripts/test.sh --build-only    runs no test
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
 #   scripts/test.sh --kill N        kills a real peer N times at random moments while it stores blocks (20 in every run)
@@ -51,11 +51,7 @@ else
 fi
 export ASAN_OPTIONS=detect_leaks=1:abort_on_error=1 UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
 export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0"
-tsan_selection=()
-if $brief; then
-  ASAN_OPTIONS+=:malloc_context_size=2 # With fewer frames, leaks are not reported.
-  tsan_selection=(--exclude-regex '^(cli-.*|dev|dev-fork|dev-earlier-folder|dev-proxy|peer|channel-changes)$')
-fi
+if $brief; then ASAN_OPTIONS+=:malloc_context_size=2; fi # With fewer frames, leaks are not reported.
 
 # run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
@@ -81,7 +77,9 @@ repeat_tests() {
 }
 
 for preset in "${presets[@]}"; do
-  build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended -DGRAPEVINE_LEAVE_TO_ASAN=$leave_to_asan
+  scope=(-DGRAPEVINE_TEST_TOOLS=ON)
+  if $brief && [ "$preset" = tsan ]; then scope=(-DGRAPEVINE_TEST_TOOLS=OFF -- all_tests); fi
+  build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended -DGRAPEVINE_LEAVE_TO_ASAN=$leave_to_asan "${scope[@]}"
   if $build_only; then continue; fi
   say "testing $preset"
   export GRAPEVINE_SKIPS=$root/$builds/$preset/skipped.txt
@@ -91,10 +89,8 @@ for preset in "${presets[@]}"; do
     continue
   elif [ "$repeat" -gt 0 ]; then
     repeat_tests "$preset"
-  elif [[ $preset == @(asan|debug) ]]; then
+  elif [[ $preset == @(asan|tsan|debug) ]]; then
     GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests "$preset"
-  elif [ "$preset" = tsan ]; then
-    GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests tsan "${tsan_selection[@]}"
   else
     run_tests "$preset"
   fi

@@ -91,7 +91,11 @@ if(PROJECT_IS_TOP_LEVEL)
   if(GRAPEVINE_JOIN_LIBRARIES)
     grapevine_join(gossip base wire crypto pairing msp comm spreading membership channel ledger statetransfer election
                    delivery config simulation)
-    grapevine_join(tools ca ordering webui testnet scenario client admin project dev cli)
+    if(GRAPEVINE_TEST_TOOLS)
+      grapevine_join(tools ca ordering webui testnet scenario client admin project dev cli)
+    else()  # The tests of the peer need only these.
+      grapevine_join(tools ordering webui testnet)
+    endif()
     grapevine_join(peer services node rpc os embedding http database datafolder launching operations runtime
                    standalone)
     grapevine_join(state encoding state query validation chaincode endorsement committer privatestore privatedata)
