@@ -36,6 +36,16 @@ if(GRAPEVINE_EXTENDED_TESTS AND NOT GRAPEVINE_LEAVE_TO_ASAN)
   set(GRAPEVINE_ALL_FOLDERS ON)
 endif()
 
+# grapevine_leave_to(PHASE TEST...): gives these tests the label left-to-PHASE. By it, scripts/test.sh spares other phases of
+# .ci/run from repeating them.
+function(grapevine_leave_to phase)
+  foreach(test ${ARGN})
+    if(TEST ${test})
+      set_property(TEST ${test} APPEND PROPERTY LABELS left-to-${phase})
+    endif()
+  endforeach()
+endfunction()
+
 # grapevine_leave_to_asan(TEST... TARGETS ...): the preset asan runs these extended tests, so CI does not repeat them without
 # sanitizers. TARGETS are what only they need.
 function(grapevine_leave_to_asan)
@@ -43,11 +53,7 @@ function(grapevine_leave_to_asan)
   if(ARG_TARGETS AND GRAPEVINE_LEAVE_TO_ASAN)
     set_target_properties(${ARG_TARGETS} PROPERTIES EXCLUDE_FROM_ALL ON)
   endif()
-  foreach(test ${ARG_UNPARSED_ARGUMENTS})
-    if(TEST ${test})
-      set_property(TEST ${test} APPEND PROPERTY LABELS left-to-asan)
-    endif()
-  endforeach()
+  grapevine_leave_to(asan ${ARG_UNPARSED_ARGUMENTS})
 endfunction()
 
 # grapevine_extended(TEST... TARGETS ...): these tests are slow or need further programs, and run only with

@@ -3,10 +3,10 @@
 #   scripts/test.sh                 the basic tests: gossip and the peer (tests/README.md); it reuses what scripts/demo.sh has compiled
 #   scripts/test.sh --extended      all tests; some need a browser, PostgreSQL, SoftHSM or Go
 #   scripts/test.sh --only-extended all but the basic tests
-#   scripts/test.sh --beside-asan   of those, the ones that CI does not leave to the preset asan
+#   scripts/test.sh --beside-asan   of those, the ones that CI leaves neither to the preset asan nor to --full
 #   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
-#   scripts/test.sh --brief         asan records no stacks of allocations, and tsan tests the peer without the command and the tools
+#   scripts/test.sh --brief         asan and tsan as in CI without --full (CONTRIBUTING.md)
 #   scripts/test.sh --build-only    runs no test
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
 #   scripts/test.sh --kill N        kills a real peer N times at random moments while it stores blocks (20 in every run)
@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
     --all) presets=(test optimised asan tsan) ;;
     --extended) extended=ON ;;
     --only-extended) extended=ON selection=(--label-regex extended) ;;
-    --beside-asan) extended=ON leave_to_asan=ON selection=(--label-regex extended --label-exclude left-to-asan) ;;
+    --beside-asan) extended=ON leave_to_asan=ON selection=(--label-regex extended --label-exclude 'left-to-(asan|sweeps)') ;;
     --brief) brief=true ;;
     --build-only) build_only=true ;;
     --repeat) repeat=${2:?--repeat needs a number}; shift ;;
@@ -89,6 +89,8 @@ for preset in "${presets[@]}"; do
     continue
   elif [ "$repeat" -gt 0 ]; then
     repeat_tests "$preset"
+  elif $brief && [ "$preset" = asan ]; then
+    GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests asan --label-exclude 'left-to-(extended|tsan)'
   elif [[ $preset == @(asan|tsan|debug) ]]; then
     GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests "$preset"
   else

@@ -139,6 +139,9 @@ if(GRAPEVINE_JOIN_TESTS)
 endif()
 grapevine_extended(committer ordering ca testnet)  # These are slow until gossip is optimised.
 grapevine_leave_to_asan(committer ordering ca testnet scenario-1 scenario-2 msp-extended crypto-without-ifma)
+grapevine_leave_to(extended scenarios-1 scenarios-2 scenarios-3 scenarios-4)
+grapevine_leave_to(tsan rpc-io-threads)
+grapevine_leave_to(sweeps style-extended)  # The linter checks the format of changed files.
 if(GRAPEVINE_EXTENDED_TESTS AND TEST rpc)
   add_subdirectory(oracles)
 endif()

@@ -9,4 +9,4 @@ foreach(program cli_test all_tests)  # Their development networks run this chain
   endif()
 endforeach()
 grapevine_extended(peer TARGETS store_chaincode)  # It packages Go chaincodes.
-grapevine_leave_to_asan(peer)
+grapevine_leave_to(extended peer)

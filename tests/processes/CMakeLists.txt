@@ -7,7 +7,7 @@ set_tests_properties(kill PROPERTIES LABELS loopback)
 add_test(NAME channel-changes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/channel_test.sh $<TARGET_FILE:grapevine>)
 set_tests_properties(channel-changes PROPERTIES LABELS loopback TIMEOUT 600)
 grapevine_extended(channel-changes)
-grapevine_leave_to_asan(channel-changes)
+grapevine_leave_to(extended channel-changes)
 
 if(GRAPEVINE_SANITIZE)
   return()
