@@ -3,7 +3,7 @@ module costs
 go 1.27.0
 
 require (
-	github.com/hyperledger/fabric-protos-go-apiv2 v0.3.4
+	github.com/hyperledger/fabric-protos-go-apiv2 v0.3.7
 	google.golang.org/grpc v1.86.0
 	google.golang.org/protobuf v1.36.12
 )

@@ -4,14 +4,13 @@ module grapevine.invalid/assets/test
 go 1.27.0
 
 require (
-	github.com/hyperledger/fabric-gateway v1.7.1
-	github.com/hyperledger/fabric-protos-go-apiv2 v0.3.4
+	github.com/hyperledger/fabric-gateway v1.13.1
+	github.com/hyperledger/fabric-protos-go-apiv2 v0.3.7
 	grapevine.invalid/grapevinetest v0.0.0
 )
 
 require (
 	github.com/miekg/pkcs11 v1.1.2 // indirect
-	golang.org/x/crypto v0.62.0 // indirect
 	golang.org/x/net v0.65.0 // indirect
 	golang.org/x/sys v0.51.0 // indirect
 	golang.org/x/text v0.45.0 // indirect
