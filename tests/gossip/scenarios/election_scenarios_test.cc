@@ -71,6 +71,30 @@ TEST(ElectionScenario, OneLeaderWhoeverDiesAmongFabricPeers) {
   }
 }
 
+// A Fabric leader whose delivery ends stays in the view, and only stops its declarations.
+TEST(ElectionScenario, AFabricLeaderThatYieldsIsReplacedForGood) {
+  for (const std::uint64_t seed : ElectionSeeds()) {
+    SCOPED_TRACE(::testing::Message() << "seed " << seed);
+    ElectionNetwork network(seed, Options(3, {0}));
+    network.Start(0);
+    ASSERT_TRUE(network.RunUntil([&] { return network.model(0)->is_leader(); }, 60s));
+    network.Start(1);
+    network.Start(2);
+    ASSERT_TRUE(network.RunUntil([&] { return Agree(network); }, 60s));
+    network.RunFor(network.gossip().world().random().Between(base::Duration(30s), base::Duration(35s)));
+    ASSERT_EQ(network.Leaders(), std::vector<std::size_t>{0});
+
+    network.model(0)->Yield();
+    ASSERT_TRUE(network.Leaders().empty());
+    ASSERT_TRUE(network.RunUntil([&] { return network.Agree(); }, 25s));
+    EXPECT_FALSE(network.IsFabric(network.Leaders().front()));
+
+    const std::size_t changes = network.changes().size();
+    network.RunFor(2 * election::ElectionConfig().yield_period());
+    EXPECT_EQ(network.changes().size(), changes);
+  }
+}
+
 // Peers that crash and come back at random moments: in the end one leader, and nobody is told anything out of order.
 TEST(ElectionScenario, CrashesAndRestartsEndWithOneLeader) {
   for (const std::uint64_t seed : ElectionSeeds()) {
