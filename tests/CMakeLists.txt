@@ -94,7 +94,7 @@ if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
   grapevine_test(style LABELS static EXTENDED SourceTree.IsFormatted)
 endif()
 if(TARGET grapevine_cli AND GRAPEVINE_TEST_TOOLS)
-  grapevine_test(cli DEPENDS cli LABELS loopback SHARDS 2)
+  grapevine_test(cli DEPENDS cli LABELS loopback SHARDS 3)
 endif()
 add_executable(golden_chains chain/validation/program/golden_chains.cc)
 target_link_libraries(golden_chains PRIVATE grapevine_golden_folder)
