@@ -10,6 +10,7 @@
 #include "msp/block_problem.h"
 #include "msp/certificate_fields.h"
 #include "msp/config_message.h"
+#include "msp/config_troubles.h"
 #include "msp/config_values.h"
 #include "msp/consenters.h"
 #include "msp/default_policies.h"
@@ -138,14 +139,13 @@ bool HasVersion142(const std::set<std::string>& capabilities) {
                              [&](const char* name) { return capabilities.contains(name); });
 }
 
-// A peer needs only the name and the issuer's key of an IdemixMSPConfig. An MSP of an unknown type counts as one of
-// Idemix without a key, because its identities cannot be verified either.
-bool DecodeMspDefinition(const ::msp::MSPConfig& config, ::msp::FabricMSPConfig& definition, std::string& issuer_key) {
+// Only the name of an IdemixMSPConfig is decoded here. An MSP of an unknown type counts as one of Idemix without a key,
+// because its identities cannot be verified either.
+bool DecodeMspDefinition(const ::msp::MSPConfig& config, ::msp::FabricMSPConfig& definition) {
   if (config.type() == kFabricMspType) return DecodeConfigMessage(config.config(), definition);
   wire::FieldReader reader(config.config());
   while (reader.Next()) {
     if (reader.field().IsBytes(1)) definition.set_name(std::string(reader.field().bytes));
-    if (reader.field().IsBytes(2) && config.type() == kIdemixMspType) issuer_key = reader.field().bytes;
   }
   return !reader.malformed() && wire::IsUtf8(definition.name());
 }
@@ -193,6 +193,7 @@ class ChannelConfigBuilder {
     definitions.policies[kDefaultLifecyclePolicy] = {
         ::common::Policy::SIGNATURE, EncodeMembersPolicy(application_msp_ids_.size() / 2 + 1, application_msp_ids_)};
     GRAPEVINE_ASSIGN(config_->policies_, PolicyTree::Create(definitions, config_->msp_manager_));
+    config_->troubles_ = FindConfigTroubles(root_, *config_->msp_manager_);
     return config_;
   }
 
@@ -201,7 +202,6 @@ class ChannelConfigBuilder {
     std::string path;
     ::msp::MSPConfig config;
     ::msp::FabricMSPConfig fabric;
-    std::string issuer_key{};  // for Idemix
   };
 
   const ConfigGroup* Child(const char* name) const {
@@ -292,7 +292,7 @@ class ChannelConfigBuilder {
     if (!group.groups().empty()) return Fail(ErrorCode::kInvalid, "{}: an organisation cannot have groups", path);
     GRAPEVINE_TRY(CheckValues(path, group, known));
     MspDefinition definition{path, ValueOf<::msp::MSPConfig>(group, kMspKey), {}};
-    if (!DecodeMspDefinition(definition.config, definition.fabric, definition.issuer_key)) {
+    if (!DecodeMspDefinition(definition.config, definition.fabric)) {
       return Fail(ErrorCode::kInvalid, "{}: the definition of its MSP does not decode", path);
     }
     std::string msp_id = definition.fabric.name();
@@ -309,12 +309,13 @@ class ChannelConfigBuilder {
     std::vector<MspPtr> msps;
     for (const auto& [msp_id, definition] : msps_) {
       const bool is_idemix = definition.config.type() != kFabricMspType;
-      const auto digest = is_idemix ? crypto::Sha256({"idemix", definition.issuer_key})
-                                    : crypto::Sha256({"x509", definition.config.config()});
+      const bool is_known = !is_idemix || definition.config.type() == kIdemixMspType;
+      const base::ByteView encoded = is_known ? base::ByteView(definition.config.config()) : base::ByteView();
+      const auto digest = crypto::Sha256({is_idemix ? "idemix" : "x509", encoded});
       config_->msp_definitions_.emplace(msp_id, digest);
       MspPtr shared = FindShared(msp_id, digest);
       if (shared == nullptr && is_idemix) {
-        shared = Msp::CreateIdemix(msp_id, definition.issuer_key, VersionFor(config_->channel_capabilities_));
+        shared = Msp::CreateIdemix(msp_id, encoded, VersionFor(config_->channel_capabilities_));
       } else if (shared == nullptr) {
         auto msp = Msp::Create(definition.fabric, VersionFor(config_->channel_capabilities_));
         if (!msp) return base::Wrap(msp.error(), "{}: MSP '{}'", definition.path, msp_id);
@@ -427,8 +428,7 @@ std::string ConsensusTypeOf(const ConfigGroup& orderer) {
 
 std::string MspIdOfGroup(const ConfigGroup& organization) {
   ::msp::FabricMSPConfig definition;
-  std::string issuer_key;
-  const bool decodes = DecodeMspDefinition(ValueOf<::msp::MSPConfig>(organization, kMspKey), definition, issuer_key);
+  const bool decodes = DecodeMspDefinition(ValueOf<::msp::MSPConfig>(organization, kMspKey), definition);
   return decodes ? definition.name() : std::string();
 }
 

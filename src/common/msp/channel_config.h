@@ -104,6 +104,8 @@ class ChannelConfig {
 
   const MspManager& msp_manager() const { return *msp_manager_; }
   const PolicyTree& policies() const { return *policies_; }
+  // Returns the lines of FindConfigTroubles. The configuration is applied in spite of them.
+  const std::vector<std::string>& troubles() const { return troubles_; }
 
  private:
   friend class ChannelConfigBuilder;
@@ -123,6 +125,7 @@ class ChannelConfig {
   std::map<std::string, std::string> acls_;
   MspManagerPtr msp_manager_;
   PolicyTreePtr policies_;
+  std::vector<std::string> troubles_;
   std::map<std::string, crypto::Digest> msp_definitions_;  // by MSP id
   std::uint64_t block_number_ = 0;
   std::shared_ptr<const ::common::Config> tree_;

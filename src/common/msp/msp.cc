@@ -21,28 +21,9 @@ using base::Result;
 Msp::Msp(std::unique_ptr<const State> state) : state_(std::move(state)) {}
 Msp::~Msp() = default;
 
-MspPtr Msp::CreateIdemix(std::string id, base::ByteView issuer_key, MspVersion version) {
-  auto state = std::make_unique<State>();
-  state->id = std::move(id);
-  state->version = version;
-  state->idemix_organization =
-      std::make_shared<const idemix::Organization>(idemix::Organization{idemix::Issuer::Read(issuer_key)});
-  return MspPtr(new Msp(std::move(state)));
-}
-
 bool Msp::is_idemix() const { return state_->idemix_organization != nullptr; }
 bool Msp::has_node_ous() const { return state_->node_ous_enabled; }
-
-Result<void> Msp::CheckIssuerKey() const {
-  if (!is_idemix() || state_->idemix_organization->issuer) return {};
-  return std::unexpected(state_->idemix_organization->issuer.error());
-}
-
-base::ByteView Msp::issuer_hash() const {
-  if (!is_idemix() || !state_->idemix_organization->issuer) return {};
-  return state_->idemix_organization->issuer->hash;
-}
-
+const std::vector<std::string>& Msp::troubles() const { return state_->troubles; }
 const std::string& Msp::id() const { return state_->id; }
 MspVersion Msp::version() const { return state_->version; }
 const std::vector<CertificatePtr>& Msp::tls_roots() const { return state_->tls_roots; }

@@ -39,8 +39,8 @@ class Msp {
 
   // Checks the configuration and creates the MSP. An error names the offending field of FabricMSPConfig.
   static base::Result<std::shared_ptr<const Msp>> Create(const ::msp::FabricMSPConfig& config, MspVersion version);
-  // Creates an Idemix MSP from a serialised IssuerPublicKey. If the key fails its check, no identity is valid.
-  static std::shared_ptr<const Msp> CreateIdemix(std::string id, base::ByteView issuer_key, MspVersion version);
+  // Creates an Idemix MSP from a serialised IdemixMSPConfig. If the issuer's key fails its check, no identity is valid.
+  static std::shared_ptr<const Msp> CreateIdemix(std::string id, base::ByteView config, MspVersion version);
   ~Msp();
 
   const std::string& id() const;
@@ -48,10 +48,13 @@ class Msp {
   bool is_idemix() const;
   // Returns whether NodeOUs give each valid identity one of the roles client, peer, admin and orderer.
   bool has_node_ous() const;
-  // Returns kInvalid with the reason if this is an Idemix MSP whose key has failed its check.
+  // Returns kInvalid with the reason if this is an Idemix MSP whose keys this program cannot use.
   base::Result<void> CheckIssuerKey() const;
-  // Returns the hash of an Idemix issuer's key that has passed its check, and otherwise nothing.
+  // Returns a hash of the whole definition of an Idemix MSP whose keys are usable, and otherwise nothing.
   base::ByteView issuer_hash() const;
+  // Returns a sentence for each part of the definition that an operator must know of: one that this program cannot
+  // verify, or one that only older releases of Fabric load. The sentences do not name the MSP.
+  const std::vector<std::string>& troubles() const;
 
   // Parses the PEM certificate of an identity and validates it. It fails if the certificate is malformed, cannot be
   // used with this MSP, or is signed with ECDSA and has no unique chain to a root. Success does not mean that the

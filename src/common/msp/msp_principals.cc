@@ -48,16 +48,25 @@ Result<SmallMessage> ReadSmall(ByteView encoded, std::size_t texts, const char* 
 struct Principal {
   std::int32_t classification = 0;
   ByteView content;
+  std::size_t depth = 0;  // This many combined principals enclose it.
 };
 
+// No identity satisfies a combined principal that is deeper than this, or that has more parts which are not combined.
+struct CombinedLimits {
+  std::size_t depth;
+  std::size_t parts;
+};
+constexpr CombinedLimits kX509CombinedLimits{.depth = 8, .parts = 1024};
+constexpr CombinedLimits kIdemixCombinedLimits{.depth = 32, .parts = SIZE_MAX};
+
 // Adds what a CombinedPrincipal consists of.
-Result<void> AddParts(ByteView combined, std::vector<Principal>& parts) {
+Result<void> AddParts(const Principal& combined, std::vector<Principal>& parts) {
   const std::size_t others = parts.size();
-  wire::FieldReader reader(combined);
+  wire::FieldReader reader(combined.content);
   while (reader.Next()) {
     if (!reader.field().IsBytes(1)) continue;
     GRAPEVINE_ASSIGN(const auto& part, ReadSmall(reader.field().bytes, 0, "CombinedPrincipal"));
-    parts.push_back({part.numbers[1], part.bytes[2]});
+    parts.push_back({part.numbers[1], part.bytes[2], combined.depth + 1});
   }
   if (reader.malformed()) return Fail(ErrorCode::kDenied, "the principal is not a CombinedPrincipal");
   if (parts.size() == others) return Fail(ErrorCode::kDenied, "the combined principal is empty");
@@ -70,20 +79,27 @@ class PrincipalCheck {
   PrincipalCheck(const Msp& msp, const Msp::State& state, const Identity& identity)
       : msp_(msp), state_(state), identity_(identity) {}
 
-  // Combined principals nest as deep as their bytes allow.
   Result<void> Check(const Principal& principal) const {
     if (principal.classification != ::common::MSPPrincipal::COMBINED) return CheckOne(principal);
     std::vector<Principal> all{principal};
+    std::size_t parts = 0;
     while (!all.empty()) {
       const Principal one = all.back();
       all.pop_back();
       const bool is_combined = one.classification == ::common::MSPPrincipal::COMBINED;
-      GRAPEVINE_TRY(is_combined ? TakeApart(one.content, all) : CheckOne(one));
+      if (!is_combined && ++parts > limits().parts) {
+        return Fail(ErrorCode::kDenied, "the combined principal has more than {} parts", limits().parts);
+      }
+      GRAPEVINE_TRY(is_combined ? TakeApart(one, all) : CheckOne(one));
     }
     return {};
   }
 
  private:
+  const CombinedLimits& limits() const {
+    return identity_.is_anonymous() ? kIdemixCombinedLimits : kX509CombinedLimits;
+  }
+
   Result<void> CheckOne(const Principal& principal) const {
     switch (principal.classification) {
       case ::common::MSPPrincipal::ROLE:
@@ -170,8 +186,11 @@ class PrincipalCheck {
     return Fail(ErrorCode::kDenied, "X.509 identities are not anonymous");
   }
 
-  Result<void> TakeApart(ByteView combined, std::vector<Principal>& parts) const {
+  Result<void> TakeApart(const Principal& combined, std::vector<Principal>& parts) const {
     GRAPEVINE_TRY(CheckVersion());
+    if (combined.depth >= limits().depth) {
+      return Fail(ErrorCode::kDenied, "combined principals are nested more than {} deep", limits().depth);
+    }
     return AddParts(combined, parts);
   }
 

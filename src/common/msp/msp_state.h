@@ -48,7 +48,8 @@ struct Msp::State {
   bool node_ous_enabled = false;
   std::optional<NodeOu> client_ou, peer_ou, admin_ou, orderer_ou;
   std::string unknown_hash_family{};  // empty if `message_hash` is what the configuration names
-  // An Idemix MSP has only this, its id and its version.
+  std::vector<std::string> troubles{};
+  // An Idemix MSP has only this, its id, its version and its troubles.
   std::shared_ptr<const idemix::Organization> idemix_organization{};
 
   base::Result<CertificateChain> FindChain(const CertificatePtr& certificate) const {

@@ -42,9 +42,14 @@ using PolicyPtr = std::shared_ptr<const Policy>;
 // The accepted versions of a common.SignaturePolicyEnvelope. Policies of chaincodes ignore the version.
 enum class PolicyVersions { kZero, kAll };
 // `envelope` is a serialised common.SignaturePolicyEnvelope, nested as deep as Go's library allows. kInvalid for a
-// refused version, a missing rule or an index out of range.
+// refused version, a missing rule, an index out of range or a negative threshold.
 base::Result<PolicyPtr> MakeSignaturePolicy(base::ByteView envelope, MspManagerPtr manager,
                                             PolicyVersions versions = PolicyVersions::kZero);
+// Makes a policy of a channel configuration. Only there may a threshold be negative, and then it is always reached, as
+// in the releases of Fabric that load such a configuration.
+base::Result<PolicyPtr> MakeConfiguredPolicy(base::ByteView envelope, MspManagerPtr manager);
+// Returns whether the envelope decodes, and has a negative threshold.
+bool HasNegativeThreshold(base::ByteView envelope);
 // Whether it decodes at all.
 bool IsSignaturePolicy(base::ByteView envelope);
 

@@ -49,7 +49,7 @@ class Builder {
   Result<PolicyPtr> Make(const std::string& path, const PolicyGroup& group, const PolicyGroup::Definition& definition) {
     switch (definition.type) {
       case ::common::Policy::SIGNATURE:
-        return MakeSignaturePolicy(definition.value, manager_);
+        return MakeConfiguredPolicy(definition.value, manager_);
       case ::common::Policy::IMPLICIT_META:
         return MakeImplicit(path, group, definition.value);
       default:

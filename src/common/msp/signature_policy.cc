@@ -1,4 +1,5 @@
 // Signature policies.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -172,14 +173,7 @@ class SignaturePolicy : public RuledPolicy {
   MspManagerPtr manager_;
 };
 
-}  // namespace
-
-bool IsSignaturePolicy(base::ByteView encoded) {
-  Envelope envelope;
-  return ReadEnvelope(encoded, envelope);
-}
-
-Result<PolicyPtr> MakeSignaturePolicy(base::ByteView encoded, MspManagerPtr manager, PolicyVersions versions) {
+Result<Envelope> ReadCheckedEnvelope(base::ByteView encoded, PolicyVersions versions) {
   Envelope envelope;
   if (!ReadEnvelope(encoded, envelope)) {
     return Fail(ErrorCode::kInvalid, "the policy is not a common.SignaturePolicyEnvelope");
@@ -188,6 +182,33 @@ Result<PolicyPtr> MakeSignaturePolicy(base::ByteView encoded, MspManagerPtr mana
     return Fail(ErrorCode::kInvalid, "signature policy of version {}; expected 0", envelope.version);
   }
   GRAPEVINE_TRY(CheckRules(envelope));
+  return envelope;
+}
+
+bool IsNegativeThreshold(const Rule& rule) { return rule.kind == Rule::Kind::kOutOf && rule.number < 0; }
+
+}  // namespace
+
+bool IsSignaturePolicy(base::ByteView encoded) {
+  Envelope envelope;
+  return ReadEnvelope(encoded, envelope);
+}
+
+bool HasNegativeThreshold(base::ByteView encoded) {
+  Envelope envelope;
+  return ReadEnvelope(encoded, envelope) && std::ranges::any_of(envelope.rules, IsNegativeThreshold);
+}
+
+Result<PolicyPtr> MakeSignaturePolicy(base::ByteView encoded, MspManagerPtr manager, PolicyVersions versions) {
+  GRAPEVINE_ASSIGN(auto&& envelope, ReadCheckedEnvelope(encoded, versions));
+  if (const auto rule = std::ranges::find_if(envelope.rules, IsNegativeThreshold); rule != envelope.rules.end()) {
+    return Fail(ErrorCode::kInvalid, "n_out_of {}: expected a threshold of 0 or more", rule->number);
+  }
+  return std::make_shared<const SignaturePolicy>(std::move(envelope), std::move(manager));
+}
+
+Result<PolicyPtr> MakeConfiguredPolicy(base::ByteView encoded, MspManagerPtr manager) {
+  GRAPEVINE_ASSIGN(auto&& envelope, ReadCheckedEnvelope(encoded, PolicyVersions::kZero));
   return std::make_shared<const SignaturePolicy>(std::move(envelope), std::move(manager));
 }
 

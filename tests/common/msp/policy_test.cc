@@ -121,6 +121,21 @@ TEST_F(PolicyTest, MalformedSignaturePoliciesAreRefused) {
   EXPECT_THAT(error(envelope), HasSubstr("version 1; expected 0"));
 }
 
+TEST_F(PolicyTest, ANegativeThresholdIsRefusedExceptInAChannelConfiguration) {
+  ::common::SignaturePolicyEnvelope envelope;
+  *envelope.mutable_rule() = OutOf(1, {OutOf(0, {}), OutOf(-1, {})});
+  const std::string encoded = envelope.SerializeAsString();
+  const auto refused = MakeSignaturePolicy(encoded, manager_, PolicyVersions::kAll);
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().message, HasSubstr("n_out_of -1"));
+
+  *envelope.mutable_rule() = OutOf(-1, {});
+  const PolicyGroup channel{
+      .policies = {{"Readers", {.type = ::common::Policy::SIGNATURE, .value = envelope.SerializeAsString()}}},
+      .groups = {}};
+  EXPECT_TRUE(Accepts(Value(PolicyTree::Create(channel, manager_))->Get("/Channel/Readers"), {}));
+}
+
 TEST_F(PolicyTest, ImplicitThresholds) {
   const PolicyPtr yes = Make(OutOf(0, {}));
   const PolicyPtr no = MakeRejectingPolicy("/none");

@@ -249,20 +249,28 @@ TEST_F(ValidationRule, OtherPrincipals) {
   EXPECT_FALSE(Satisfies(msp, peer_, Principal(static_cast<::common::MSPPrincipal::Classification>(9), "")));
 }
 
-// As deep and as oddly encoded as Go's library reads them.
-TEST_F(ValidationRule, PrincipalsAreReadAsGoDoes) {
+TEST_F(ValidationRule, CombinedPrincipalsAreBoundedInDepthAndInParts) {
   const MspPtr msp = MakeMsp(MakeMspConfig({root_}));
-  const auto nested = [](::common::MSPPrincipal principal) {
-    for (int depth = 0; depth < 2000; ++depth) {
-      ::common::CombinedPrincipal combined;
-      *combined.add_principals() = std::move(principal);
-      principal = Principal(::common::MSPPrincipal::COMBINED, combined.SerializeAsString());
-    }
+  const auto combine = [](const ::common::MSPPrincipal& part, int count) {
+    ::common::CombinedPrincipal combined;
+    for (int i = 0; i < count; ++i) *combined.add_principals() = part;
+    return Principal(::common::MSPPrincipal::COMBINED, combined.SerializeAsString());
+  };
+  const auto nested = [&](::common::MSPPrincipal principal, int depth) {
+    for (int i = 0; i < depth; ++i) principal = combine(principal, 1);
     return principal;
   };
-  EXPECT_TRUE(Satisfies(msp, peer_, nested(Role(::common::MSPRole::PEER))));
-  EXPECT_FALSE(Satisfies(msp, peer_, nested(Role(::common::MSPRole::CLIENT))));
+  const auto peer = Role(::common::MSPRole::PEER);
+  EXPECT_TRUE(Satisfies(msp, peer_, nested(peer, 8)));
+  EXPECT_FALSE(Satisfies(msp, peer_, nested(Role(::common::MSPRole::CLIENT), 8)));
+  EXPECT_FALSE(Satisfies(msp, peer_, nested(peer, 9)));
+  EXPECT_TRUE(Satisfies(msp, peer_, combine(combine(peer, 32), 32)));
+  EXPECT_FALSE(Satisfies(msp, peer_, combine(combine(peer, 25), 41))) << "these are 1,025 parts";
+}
 
+// Go's library also reads these unusual encodings.
+TEST_F(ValidationRule, PrincipalsAreReadAsGoDoes) {
+  const MspPtr msp = MakeMsp(MakeMspConfig({root_}));
   const std::string long_tag("\x90\x80\x80\x80\x80\x80\x00", 7);  // of field 2, a number
   const auto role = [&](const std::string& msp_id, char type) {
     return Principal(::common::MSPPrincipal::ROLE, "\x0a\x07" + msp_id + long_tag + type);
