@@ -59,6 +59,9 @@ expect 1 "'prices' in .*unstated.json must state memberOnlyRead" store=one.tgz -
 expect 1 'needs confirmation.*prices is added.*only their users may read.*for ever' store=one.tgz --collections 'the collections.json'
 expect 1 'is installed at none of these peers' "store=one:$(printf %064d 0)"
 expect 0 'steps +install at [^,]*, install at [^,]*, approve.Nothing was done' store=one.tgz --dry-run
+echo '{"type": "grapevine-dev", "Label": "capital"}' > metadata.json
+tar -czf code.tar.gz location && tar -czf capital.tgz metadata.json code.tar.gz
+expect 0 'Warning: peers of Fabric 3.1.6 or later cannot use this package: .*"label".*steps +install' store=capital.tgz --dry-run
 [ "$(height)" = "$before" ] || fail "a transaction was sent"
 
 echo "Each organisation needs one command, and a repeat sends nothing"

@@ -38,6 +38,15 @@ ArchiveEntry Describe(::archive_entry* entry) {
   return described;
 }
 
+Result<std::unique_ptr<::archive, Closer>> OpenGzippedTar(base::ByteView bytes) {
+  GRAPEVINE_TRY(CheckGzip(bytes));
+  std::unique_ptr<::archive, Closer> archive(archive_read_new());
+  archive_read_support_filter_gzip(archive.get());
+  archive_read_support_format_tar(archive.get());
+  if (archive_read_open_memory(archive.get(), bytes.data(), bytes.size()) != ARCHIVE_OK) return Damaged(archive.get());
+  return archive;
+}
+
 }  // namespace
 
 Result<void> CheckGzip(base::ByteView bytes) {
@@ -55,11 +64,7 @@ Result<std::string> ReadEntry(const ArchiveEntry& entry, const ReadContent& take
 
 Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
                          const std::function<Result<void>(const ArchiveEntry&, const ReadContent&)>& visit) {
-  GRAPEVINE_TRY(CheckGzip(bytes));
-  const std::unique_ptr<::archive, Closer> archive(archive_read_new());
-  archive_read_support_filter_gzip(archive.get());
-  archive_read_support_format_tar(archive.get());
-  if (archive_read_open_memory(archive.get(), bytes.data(), bytes.size()) != ARCHIVE_OK) return Damaged(archive.get());
+  GRAPEVINE_ASSIGN(const auto& archive, OpenGzippedTar(bytes));
   std::size_t unpacked = 0;
   std::string part(kUnpackedPartBytes, '\0');
   // Holes come as zeros. Without `content` the bytes are skipped.
@@ -91,6 +96,15 @@ Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
     });
     if (!visited) return visited;
     GRAPEVINE_TRY(take(std::string::npos, nullptr));
+  }
+}
+
+Result<std::size_t> MeasureArchive(base::ByteView bytes) {
+  GRAPEVINE_ASSIGN(const auto& archive, OpenGzippedTar(bytes));
+  for (::archive_entry* entry = nullptr;;) {
+    const int status = archive_read_next_header(archive.get(), &entry);
+    if (status == ARCHIVE_EOF) return static_cast<std::size_t>(archive_filter_bytes(archive.get(), 0));
+    if (status != ARCHIVE_OK && status != ARCHIVE_WARN) return Damaged(archive.get());
   }
 }
 

@@ -33,4 +33,8 @@ base::Result<void> ReadArchive(
     base::ByteView archive, std::size_t max_bytes,
     const std::function<base::Result<void>(const ArchiveEntry& entry, const ReadContent& read)>& visit);
 
+// Returns the size of the tar archive after decompression, with its headers, up to the records that end it. Takes as
+// long as reading it.
+base::Result<std::size_t> MeasureArchive(base::ByteView archive);
+
 }  // namespace grapevine::chaincode

@@ -1,13 +1,14 @@
 #include "client/source_files.h"
 
-#include <fnmatch.h>
-
 #include <algorithm>
+#include <cctype>
 #include <nlohmann/json.hpp>
+#include <string_view>
 #include <utility>
 
 #include "base/ascii.h"
 #include "client/user_files.h"
+#include "client/user_json.h"
 #include "encoding/decode.h"
 
 namespace grapevine::tools {
@@ -25,10 +26,26 @@ bool HasFieldsInOrder(const nlohmann::json& index) {
   };
   if (!index.is_object() || index.size() != index.count("fields") + index.count("partial_filter_selector"))
     return false;
-  const auto fields = index.value("fields", nlohmann::json::array());
-  return fields.is_array() && std::all_of(fields.begin(), fields.end(), [&](const nlohmann::json& field) {
-           return !field.is_object() || std::all_of(field.begin(), field.end(), is_order);
+  const auto fields = index.find("fields");
+  if (fields == index.end()) return true;
+  return fields->is_array() && std::all_of(fields->begin(), fields->end(), [&](const nlohmann::json& field) {
+           return field.is_string() || (field.is_object() && std::all_of(field.begin(), field.end(), is_order));
          });
+}
+
+bool IsPlaceOfIndexFile(std::string_view path) {
+  const auto skip = [&](std::string_view start) {
+    if (!path.starts_with(start)) return false;
+    path.remove_prefix(start.size());
+    return true;
+  };
+  const auto is_of_name = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-'; };
+  if (!skip("META-INF/statedb/couchdb/")) return false;
+  if (skip("collections/")) {
+    const std::string_view collection = path.substr(0, path.find('/'));
+    if (!std::ranges::all_of(collection, is_of_name) || !skip(collection) || !skip("/")) return false;
+  }
+  return skip("indexes/") && path.substr(0, path.find('\n')).contains(".json");
 }
 
 // Returns whether `grapevine dev` keeps its chain or its private keys in this folder.
@@ -89,8 +106,7 @@ Result<ChaincodeSource> CollectFolder(const SourceLayout& layout) {
 
 // Peers install a package with a wrong index, and go on without that index.
 Result<void> CheckIndexFile(const std::string& name, const std::string& content) {
-  if (fnmatch("META-INF/statedb/couchdb/indexes/*.json*", name.c_str(), 0) != 0 &&
-      fnmatch("META-INF/statedb/couchdb/collections/*/indexes/*.json*", name.c_str(), 0) != 0) {
+  if (!IsPlaceOfIndexFile(name)) {
     return Fail(ErrorCode::kInvalid,
                 "metadata file path or name is not supported: {}; META-INF takes statedb/couchdb/indexes/NAME.json and "
                 "statedb/couchdb/collections/COLLECTION/indexes/NAME.json",
@@ -100,12 +116,13 @@ Result<void> CheckIndexFile(const std::string& name, const std::string& content)
     return Fail(ErrorCode::kInvalid, "Index metadata file [{}] begins with a byte-order mark; save it without one",
                 name);
   }
-  const auto definition = nlohmann::json::parse(content, nullptr, false);
-  if (!definition.is_object()) return Fail(ErrorCode::kInvalid, "Index metadata file [{}] is not a valid JSON", name);
+  const auto parsed = ParseStrictJson(content);
+  if (!parsed) return base::Wrap(parsed.error(), "Index metadata file [{}] is not a valid JSON", name);
+  const nlohmann::json& definition = *parsed;
   const auto invalid = [&](std::string_view reason) {
     return Fail(ErrorCode::kInvalid, "Index metadata file [{}] is not a valid index definition: {}", name, reason);
   };
-  if (!HasFieldsInOrder(definition.value("index", nlohmann::json()))) {
+  if (!definition.contains("index") || !HasFieldsInOrder(definition["index"])) {
     return invalid(R"(it needs {"index": {"fields": ["NAME", {"NAME": "asc" or "desc"}, ...]}})");
   }
   for (auto member = definition.begin(); member != definition.end(); ++member) {

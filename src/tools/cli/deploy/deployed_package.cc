@@ -18,6 +18,7 @@
 #include "cli/deploy/folder_package.h"
 #include "cli/deploy/secrets.h"
 #include "cli/temporary_folder.h"
+#include "client/package_rules.h"
 #include "client/printable.h"
 #include "client/source_files.h"
 #include "dev/check/package_check.h"
@@ -104,9 +105,8 @@ Result<std::string> PackSourceFolder(const std::string& name, const std::string&
   for (const std::string& problem : check::ReadBuildProblems(chaincode, "stale-output")) say("Warning: " + problem);
   if (!package.clean_copy.empty()) build = NodeBuild{std::move(scratch), package.clean_copy, chaincode.output};
   allowed_keys.merge(package.brought_back);
-  GRAPEVINE_ASSIGN(auto&& code, PackArchive(package.files, kCodeOwner));
   const nlohmann::ordered_json metadata = {{"path", package.path}, {"type", package.type}, {"label", name}};
-  return PackArchive({{"metadata.json", metadata.dump()}, {"code.tar.gz", std::move(code)}});
+  return PackChaincode(metadata.dump(), package.files);
 }
 
 }  // namespace
@@ -141,6 +141,9 @@ Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::
                 is_folder ? "list each such file in .grapevineignore, as `!FILE` if the chaincode needs it"
                           : "pack it again without them, or name each one that the chaincode needs with --allow-key");
   }
+  const auto installable = is_service || is_folder ? Result<void>() : CheckFabricInstalls(*bytes, *parsed);
+  if (!installable)
+    say("Warning: peers of Fabric 3.1.6 or later cannot use this package: " + installable.error().message);
   return DeployedPackage{
       .id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service, .build = std::move(build)};
 }

@@ -35,7 +35,8 @@ bool IsServiceAddress(const std::string& source);
 // `source` is a folder of a chaincode in Go, Java, JavaScript or TypeScript, a package, or the address of a service.
 // A folder is packed as folder_package.h describes, so equal sources give equal bytes.
 // Blocks on the disk and on the build. kInvalid names what would keep peers from building or starting the chaincode,
-// and each private key that neither `allowed_keys` nor a folder's .grapevineignore names.
+// and each private key that neither `allowed_keys` nor a folder's .grapevineignore names. A finished package that
+// Fabric's peers refuse only gets a warning, because it may be approved already.
 base::Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::string& source,
                                                   std::set<std::string> allowed_keys, Waiter& waiter,
                                                   const SayLine& say);

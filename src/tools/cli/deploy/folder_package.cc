@@ -13,6 +13,7 @@
 #include "cli/deploy/chaincode_files.h"
 #include "cli/deploy/clean_copy.h"
 #include "cli/peer/run_tool.h"
+#include "client/package_rules.h"
 #include "client/source_files.h"
 #include "dev/dev_files.h"
 #include "encoding/decode.h"
@@ -156,6 +157,7 @@ class FolderPacker {
 
   Result<FolderPackage> Pack() {
     Result<void> done = package_.type == "node" ? PackNode() : package_.type == "java" ? PackJava() : PackGo();
+    if (done) done = CheckUnpackedSize(package_.files);
     if (done) done = PutFile(package_.built.output + check::kPackageList, list_);
     if (done) return std::move(package_);
     done.error().message = WithOriginalPaths(done.error().message);

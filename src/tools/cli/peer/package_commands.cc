@@ -7,6 +7,7 @@
 #include "cli/peer/commands.h"
 #include "cli/peer/go_source.h"
 #include "cli/peer/lifecycle_query.h"
+#include "client/package_rules.h"
 #include "client/source_files.h"
 #include "client/user_files.h"
 
@@ -35,12 +36,10 @@ Result<void> RunPackage(PeerSession& session) {
   }
   const std::string language = session.flags().String("lang");
   const auto source = CollectSource(language, session.flags().String("path"));
-  auto code = source ? PackArchive(source->files, kCodeOwner) : std::unexpected(source.error());
-  if (!code) return base::Wrap(code.error(), "error getting chaincode bytes");
+  if (!source) return base::Wrap(source.error(), "error getting chaincode bytes");
   const nlohmann::ordered_json metadata = {
       {"path", source->path}, {"type", language}, {"label", session.flags().String("label")}};
-  GRAPEVINE_ASSIGN(const auto& package,
-                   PackArchive({{"metadata.json", GoJson(metadata, false)}, {"code.tar.gz", std::move(*code)}}));
+  GRAPEVINE_ASSIGN(const auto& package, PackChaincode(GoJson(metadata, false), source->files));
   // This checks the label as peers will.
   GRAPEVINE_TRY(chaincode::ParsePackage(package));
   const std::string& path = session.arguments().front();
