@@ -6,7 +6,7 @@
 #   ORGANIZATIONS         the folder of cryptogen
 #   SNAPSHOTS             ledger.snapshots.rootDir of the first organisation's peer
 #   ORDERER_ADDRESS, ORDERER_CA, PEER0_ORG1_ADDRESS, PEER0_ORG1_CA, PEER0_ORG2_ADDRESS, PEER0_ORG2_CA
-#   FABRIC_2              not empty: what Fabric 2.5 lacks is left out
+#   FABRIC_2              not empty: what Fabric 2.5 lacks or does otherwise is left out; needs jq
 #
 # The channel `mychannel` has the chaincode `labcc`, for which one endorsement is enough.
 set -uo pipefail
@@ -59,6 +59,11 @@ refused() { # refused TEXT ARGUMENT...: shows the exit status, and whether the e
   cat out
 }
 quietly() { "$PEER" "$@" 2> /dev/null; }
+definition() { # definition ARGUMENT...: shows a definition as JSON, for Fabric 2.5 without the values that it prints otherwise
+  [ -n "${FABRIC_2:-}" ] || { run "$@" -O json; return; }
+  typed "$@" -O json
+  quietly "$@" -O json | jq 'del(.. | select(. == 0 or . == false)) | del(.collections | select(. == {}))' | masked
+}
 check() { if "${@:2}" > /dev/null; then echo "ok: $1"; else echo "NOT: $1"; fi; }
 await() { # await PATH COMMAND...: runs the command at first and at each change of the file or folder, until it succeeds
   local changes watcher
@@ -127,6 +132,12 @@ packaging() {
   refused 'unknown chaincodeType' lifecycle chaincode package a.tgz --path js --lang rust --label a
   echo '{"index": 1}' > js/META-INF/statedb/couchdb/indexes/owner.json
   refused 'is not a valid index definition' lifecycle chaincode package a.tgz --path js --lang node --label a
+  if [ -z "${FABRIC_2:-}" ]; then
+    echo '{"index": {"fields": [1]}}' > js/META-INF/statedb/couchdb/indexes/owner.json
+    refused 'is not a valid index definition' lifecycle chaincode package a.tgz --path js --lang node --label a
+    echo '{"index": {"fields": ["owner"]}, "name": "a", "name": "b"}' > js/META-INF/statedb/couchdb/indexes/owner.json
+    refused 'is not a valid JSON' lifecycle chaincode package a.tgz --path js --lang node --label a
+  fi
   files jar/META-INF/MANIFEST.MF
   refused 'metadata file path' lifecycle chaincode package a.tgz --path jar --lang java --label a
   check "no package is left" test ! -e a.tgz
@@ -164,7 +175,7 @@ defining() {
   refused 'cannot specify both' lifecycle chaincode commit "${orderer[@]}" "${terms[@]}" --channel-config-policy /Channel/Application/Admins
   run lifecycle chaincode approveformyorg "${orderer[@]}" "${terms[@]}" --package-id "$running" "${wait[@]}"
   run lifecycle chaincode queryapproved -C mychannel -n second
-  run lifecycle chaincode queryapproved -C mychannel -n second --sequence 1 -O json
+  definition lifecycle chaincode queryapproved -C mychannel -n second --sequence 1
   run lifecycle chaincode checkcommitreadiness "${terms[@]}"
   run lifecycle chaincode checkcommitreadiness "${terms[@]}" -O json
   if [ -z "${FABRIC_2:-}" ]; then
@@ -177,14 +188,16 @@ defining() {
   catch_up_with Org1
   # Without -o the orderer is found in the channel's configuration, but not by Fabric 2 if only organisations name it.
   run lifecycle chaincode approveformyorg ${FABRIC_2:+-o "$ORDERER_ADDRESS"} "${orderer_tls[@]}" "${terms[@]}" "${wait[@]}"
-  run lifecycle chaincode queryapproved -C mychannel -n second -O json
+  run lifecycle chaincode queryapproved -C mychannel -n second # Fabric 3.1.6 has no JSON for an approval without a package.
   as Org1
   catch_up_with Org2
   run lifecycle chaincode commit "${orderer[@]}" "${terms[@]}" "${both[@]}" "${wait[@]}"
   run lifecycle chaincode querycommitted -C mychannel -n second
-  run lifecycle chaincode querycommitted -C mychannel -n second -O json
+  definition lifecycle chaincode querycommitted -C mychannel -n second
   check "all definitions are listed" grep -x 'Name: second, Version: 1.0, Sequence: 1, Endorsement Plugin: escc, Validation Plugin: vscc' \
     <(quietly lifecycle chaincode querycommitted -C mychannel)
+  [ -n "${FABRIC_2:-}" ] || check "false is printed, and no empty list of collections" \
+    test "$(quietly lifecycle chaincode querycommitted -C mychannel -n labcc -O json | grep -oE '"init_required": false|"collections"')" = '"init_required": false'
   refused 'query failed with status: 404 - namespace none is not defined' lifecycle chaincode querycommitted -C mychannel -n none
 }
 
@@ -206,6 +219,11 @@ calling() {
   refused 'chaincode argument error' chaincode query "${call[@]}" -c '{"Args":["get",1]}'
   refused "must contain the following keys: 'Args' or 'Function' and 'Args'" chaincode query "${call[@]}" -c '{"Function":"get"}'
   refused 'error parsing transient string' chaincode query "${call[@]}" -c '{"Args":["get","a"]}' --transient '{"value":"no base64"}'
+  if [ -z "${FABRIC_2:-}" ]; then
+    refused 'chaincode argument error' chaincode query "${call[@]}" -c '{"Args":["get","\ud800"]}'
+    refused 'chaincode argument error' chaincode query "${call[@]}" -c '{"Args":["get","a"],"Args":["get","b"]}'
+    refused 'error parsing transient string' chaincode query "${call[@]}" -c '{"Args":["get","a"]}' --transient '{"a":"","a":""}'
+  fi
   refused 'one peer' chaincode query "${call[@]}" -c '{"Args":["get","a"]}' "${both[@]}"
   refused 'number of peer addresses (2) does not match the number of TLS root cert files (1)' chaincode invoke "${orderer[@]}" "${call[@]}" -c '{"Args":[]}' "${both[@]:0:5}"
   printf 'channels: {mychannel: {peers: {two: {endorsingPeer: true}, other: {}}}}\npeers: {two: {url: "%s", tlsCACerts: {path: "%s"}}}\n' \

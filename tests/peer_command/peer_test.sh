@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # peer_test.sh GRAPEVINE STORE_CHAINCODE [FABRIC_PEER]: runs commands.sh in a development network with the program as `peer`, and compares what it prints
-# with the transcript of Fabric's `peer`. With FABRIC_PEER (3.1, and FABRIC_CFG_PATH for it) it records that transcript instead.
+# with the transcript of Fabric's `peer`. With FABRIC_PEER (3.1.6, and FABRIC_CFG_PATH for it) it records that transcript instead.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 expected=$here/../data/peer/transcript.txt

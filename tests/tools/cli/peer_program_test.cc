@@ -14,6 +14,7 @@
 #include "client/grpc_target.h"
 #include "client/package_archive.h"
 #include "client/user_files.h"
+#include "peer/lifecycle/lifecycle.pb.h"
 
 namespace grapevine::tools {
 namespace {
@@ -91,10 +92,14 @@ TEST(PeerProgram, PacksNoIndexThatFabricsPeersWouldPassOver) {
   const auto plain = ReadUserFile(source + ".tgz");
   EXPECT_EQ(pack("\xef\xbb\xbf" + good), "0:");
   EXPECT_TRUE(ReadUserFile(source + ".tgz") == plain);
-  for (const char* wrong : {R"({"index": {"field": ["a"]}})", R"({"index": {"fields": [{"a": "down"}]}})",
-                            R"({"index": {"fields": [{"a": -1}]}})", R"({"index": {"fields": "a"}})", "{}"}) {
+  for (const char* wrong :
+       {R"({"index": {"field": ["a"]}})", R"({"index": {"fields": [{"a": "down"}]}})",
+        R"({"index": {"fields": [{"a": -1}]}})", R"({"index": {"fields": "a"}})", "{}", "[]",
+        R"({"index": {"fields": [null]}})", R"({"index": {"fields": [1]}})", R"({"index": {"fields": [["a"]]}})"}) {
     EXPECT_THAT(pack(wrong), HasSubstr("a.json] is not a valid index definition: it needs")) << wrong;
   }
+  EXPECT_THAT(pack(R"({"index": {"fields": ["a"], "fields": ["b"]}})"),
+              HasSubstr("a.json] is not a valid JSON: an object has the name 'fields' twice"));
 }
 
 TEST(PeerProgram, RefusesMetadataWithANumberOutOfRange) {
@@ -119,6 +124,11 @@ TEST(PeerInput, TakesNullAndListsOfBytesAsTransientData) {
   for (const char* wrong : {R"({"a":[256]})", R"({"a":[-1]})", R"({"a":[1.0]})", R"({"a":1})", R"({"a":{}})"}) {
     EXPECT_THAT(ParseTransientMap(wrong).error().message, HasSubstr("'a' is not base64 or a list of bytes")) << wrong;
   }
+}
+
+TEST(PeerInput, RefusesARepeatedNameInsteadOfDroppingItsFirstValue) {
+  EXPECT_THAT(ParseChaincodeArguments(R"({"Args":["a"],"Args":["b"]})").error().message, HasSubstr("'Args' twice"));
+  EXPECT_THAT(ParseTransientMap(R"({"a":"YQ==","a":"Yg=="})").error().message, HasSubstr("'a' twice"));
 }
 
 TEST(PeerInput, NamesTheCauseOfASyntaxError) {
@@ -186,9 +196,18 @@ TEST(PeerOutput, EscapesAsGoDoes) {
   protos::Response response;
   response.set_payload("\x01\x7f\xff\xc3\xa9\xc2\x85\\\t\xc3");
   EXPECT_EQ(GoText(response), R"(payload:"\x01\x7f\xffé\u0085\\\t\xc3")");
-  EXPECT_EQ(GoJson({{"a", "<&>\u2028"}}, false), R"({"a":"\u003c\u0026\u003e\u2028"})");
+  EXPECT_EQ(GoJson({{"a", "<&>\u2028"}}, false), R"({"a":"\u003c\u0026\u003e)"
+                                                 "\u2028\"}");
   EXPECT_EQ(GoText(base::Status{base::StatusCode::kResourceExhausted, "large", ""}),
             "rpc error: code = ResourceExhausted desc = large");
+}
+
+TEST(PeerOutput, KeepsZeroAndFalseButNothingEmpty) {
+  ::lifecycle::QueryApprovedChaincodeDefinitionResult approved;
+  approved.set_collections("");
+  EXPECT_EQ(GoJson(GoStruct(approved), false), R"({"sequence":0,"init_required":false})");
+  approved.mutable_source()->mutable_unavailable();
+  EXPECT_EQ(GoJson(GoStruct(approved)["source"], false), R"({"Type":{"Unavailable":{}}})");
 }
 
 TEST(ConnectionProfile, IsReadAsApplicationsHaveIt) {

@@ -20,7 +20,7 @@ using nlohmann::ordered_json;
 
 namespace {
 
-// Fabric's `peer` sends U+FFFD in place of such a byte, and so changes the user's data without a word.
+// Fabric 3.1.6 refuses such a byte too. Earlier releases send U+FFFD in its place, and so change the user's data.
 Result<void> CheckInputEncoding(std::string_view text) {
   for (std::string_view rest = text; !rest.empty();) {
     const std::size_t position = text.size() - rest.size() + 1;
@@ -44,6 +44,7 @@ const char* RemedyOfSyntaxError(std::string_view message) {
 Result<ordered_json> ParseInputObject(const std::string& text) try {
   GRAPEVINE_TRY(CheckInputEncoding(text));
   ordered_json parsed = ParseUserJson(text);
+  GRAPEVINE_TRY(ParseStrictJson(text));
   if (parsed.is_null()) return ordered_json::object();
   if (!parsed.is_object()) return Fail(ErrorCode::kInvalid, "it is not a JSON object");
   return parsed;
@@ -53,7 +54,7 @@ Result<ordered_json> ParseInputObject(const std::string& text) try {
   return Fail(ErrorCode::kInvalid, "it has a number that is too large; write numbers in quotes");
 }
 
-// Go reads bytes from base64, from a list of numbers, and from null.
+// Fabric 2.5 reads bytes from base64 with line ends, from a list of numbers, and from null.
 std::optional<std::string> ReadTransientValue(const ordered_json& value) {
   if (value.is_string()) {
     std::string encoded = value.get<std::string>();

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <utility>
 #include <vector>
 
 #include "base/ascii.h"
@@ -109,10 +110,9 @@ ordered_json GoStruct(const google::protobuf::Message& message) {
     if (const auto* oneof = field.real_containing_oneof()) {
       ordered_json& choice = object[GoName(oneof->name())];
       if (read.HasField(message, &field)) choice[GoName(field.name())] = GoValue(message, field);
-    } else if (field.is_repeated()) {
-      if (read.FieldSize(message, &field) > 0) object[field.name()] = GoElements(message, field);
-    } else if (read.HasField(message, &field)) {
-      object[field.name()] = GoValue(message, field);
+    } else if (field.is_repeated() || !field.has_presence() || read.HasField(message, &field)) {
+      ordered_json value = field.is_repeated() ? GoElements(message, field) : GoValue(message, field);
+      if (!value.empty() && value != "") object[field.name()] = std::move(value);
     }
   }
   return object;
@@ -121,8 +121,7 @@ ordered_json GoStruct(const google::protobuf::Message& message) {
 std::string GoJson(const ordered_json& value, bool is_indented) {
   std::string text = value.dump(is_indented ? 1 : -1, '\t', false, ordered_json::error_handler_t::replace);
   using Escape = std::pair<std::string_view, std::string_view>;
-  for (const auto& [character, escape] : {Escape{"<", "\\u003c"}, Escape{">", "\\u003e"}, Escape{"&", "\\u0026"},
-                                          Escape{"\u2028", "\\u2028"}, Escape{"\u2029", "\\u2029"}}) {
+  for (const auto& [character, escape] : {Escape{"<", "\\u003c"}, Escape{">", "\\u003e"}, Escape{"&", "\\u0026"}}) {
     for (std::size_t at = text.find(character); at != std::string::npos; at = text.find(character, at)) {
       text.replace(at, character.size(), escape);
     }

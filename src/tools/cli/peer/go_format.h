@@ -11,10 +11,10 @@
 
 namespace grapevine::tools {
 
-// Returns what encoding/json makes of the message's Go struct, which is not protobuf's own JSON: defaults are left
-// out, enums are numbers, and a oneof is an object with capitalised names.
+// Returns what encoding/json/v2 makes of the message's Go struct, which is not protobuf's own JSON: empty texts, lists
+// and objects are left out, zero and false stay, enums are numbers, and a oneof is an object with capitalised names.
 nlohmann::ordered_json GoStruct(const google::protobuf::Message& message);
-// Formats JSON as encoding/json does, on one line or indented with tabs.
+// Formats JSON as Fabric's command line does, on one line or indented with tabs.
 std::string GoJson(const nlohmann::ordered_json& value, bool is_indented);
 // Returns protobuf's text format on one line: status:200 payload:"abc".
 std::string GoText(const protos::Response& response);

@@ -60,18 +60,16 @@ Result<void> RunInvoke(PeerSession& session) {
 }
 
 Result<void> RunQuery(PeerSession& session) {
-  const bool is_raw = session.flags().Bool("raw");
   const bool is_hex = session.flags().Bool("hex");
-  if (is_raw && is_hex) return Fail(ErrorCode::kInvalid, "options --raw (-r) and --hex (-x) are not compatible");
+  if (is_hex && session.flags().Bool("raw"))
+    return Fail(ErrorCode::kInvalid, "options --raw (-r) and --hex (-x) are not compatible");
   GRAPEVINE_ASSIGN(const auto& request, RequestOfFlags(session));
   GRAPEVINE_ASSIGN(const auto& endorsers,
                    Endorsers::Connect(session, Endorsers::Count::kOne, !request.transient.empty()));
   GRAPEVINE_ASSIGN(const auto& endorsed, EndorseRequest(session, endorsers, request));
   const std::string& payload = endorsed.responses.front().response().payload();
-  const std::span bytes(reinterpret_cast<const unsigned char*>(payload.data()), payload.size());
-  if (is_raw) {
-    fmt::print(session.out(), "[{}]\n", fmt::join(bytes, " "));
-  } else if (is_hex) {
+  if (is_hex) {
+    const std::span bytes(reinterpret_cast<const unsigned char*>(payload.data()), payload.size());
     fmt::print(session.out(), "{:02x}\n", fmt::join(bytes, ""));
   } else {
     session.out() << payload << '\n';
@@ -91,7 +89,7 @@ std::vector<PeerCommand> InvokeCommands() {
   const PeerFlag name = kChaincodeNameFlag.Required("must supply value for chaincode name parameter");
   const PeerFlag input{"ctor", 'c', FlagKind::kString, R"(Function and arguments, as '{"Args":["Get","a"]}')", "{}"};
   const PeerFlag init{"isInit", 'I', FlagKind::kBool, "This is the first call of a chaincode with --init-required"};
-  const PeerFlag raw{"raw", 'r', FlagKind::kBool, "Print the result's bytes as decimal numbers"};
+  const PeerFlag raw{"raw", 'r', FlagKind::kBool, "Print the result's bytes as they are, which is the default"};
   const PeerFlag hex{"hex", 'x', FlagKind::kBool, "Print the result in hexadecimal"};
   std::vector<PeerCommand> commands = {
       {"invoke", "Have a transaction endorsed, and send it to the orderer", "",

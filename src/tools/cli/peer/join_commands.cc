@@ -87,14 +87,14 @@ Result<void> RunChannelList(PeerSession& session) {
 Result<void> RunGetInfo(PeerSession& session) {
   GRAPEVINE_ASSIGN(const auto& answer,
                    AskSystemChaincode(session, "qscc", {"GetChainInfo", session.channel()}, kBadResponse));
-  auto info = nlohmann::ordered_json::object();
+  nlohmann::ordered_json info = {{"height", 0}};
   for (wire::FieldReader fields(answer); fields.Next();) {  // common.BlockchainInfo
     const wire::Field& field = fields.field();
     if (field.IsVarint(1)) info["height"] = field.integer;
     if (field.IsBytes(2)) info["currentBlockHash"] = base::EncodePaddedBase64(field.bytes);
     if (field.IsBytes(3)) info["previousBlockHash"] = base::EncodePaddedBase64(field.bytes);
     if (!field.IsBytes(4)) continue;
-    auto& snapshot = info["bootstrappingSnapshotInfo"] = nlohmann::ordered_json::object();
+    auto& snapshot = info["bootstrappingSnapshotInfo"] = {{"lastBlockInSnapshot", 0}};
     for (wire::FieldReader inner(field.bytes); inner.Next();) {
       if (inner.field().IsVarint(1)) snapshot["lastBlockInSnapshot"] = inner.field().integer;
     }

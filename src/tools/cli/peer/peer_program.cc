@@ -14,7 +14,7 @@ namespace grapevine::tools {
 namespace {
 
 // Scripts and tools compare the version with releases of Fabric, so `peer` names the one that it follows.
-constexpr const char* kFabricRelease = "3.1.5";
+constexpr const char* kFabricRelease = "3.1.6";
 
 base::Result<void> RunPeerVersion(PeerSession& session) {
   if (!session.arguments().empty()) return base::Fail(base::ErrorCode::kInvalid, "trailing args detected");
