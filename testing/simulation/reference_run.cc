@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t kPeers = 8;
 constexpr int kSends = 400;
 constexpr std::int64_t kDurationMs = 20'000;
+constexpr ModelFabricConfig kReferenceModel{.clean_up = FabricCleanUp::kStoredStream};
 
 struct Reference {
   explicit Reference(std::uint64_t seed) : world(seed, Lossy()), authority(seed) {
@@ -21,7 +22,8 @@ struct Reference {
       options.wall_offset = world.random().Between(base::Duration(-1'000'000'000), base::Duration(1'000'000'000));
       Host& host = world.AddHost("peer" + std::to_string(i), options);
       hosts.push_back(&host);
-      peers.push_back(std::make_unique<ModelFabricPeer>(host, authority, authority.Issue("Org1MSP", host.name())));
+      peers.push_back(
+          std::make_unique<ModelFabricPeer>(host, authority, authority.Issue("Org1MSP", host.name()), kReferenceModel));
     }
   }
 
@@ -61,7 +63,8 @@ struct Reference {
     });
     world.After(13s, [this] {
       hosts[5]->Restart();
-      peers[5] = std::make_unique<ModelFabricPeer>(*hosts[5], authority, authority.Issue("Org1MSP", hosts[5]->name()));
+      peers[5] = std::make_unique<ModelFabricPeer>(*hosts[5], authority, authority.Issue("Org1MSP", hosts[5]->name()),
+                                                   kReferenceModel);
     });
     world.After(14s, [this] { hosts[6]->StopReading(); });
     world.After(16s, [this] { hosts[6]->SetReadInterval(1ms); });

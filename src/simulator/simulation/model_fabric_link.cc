@@ -117,8 +117,8 @@ void ModelFabricPeer::Link::Serve() {
   serving_ = true;
   if (!end_read_) {
     stream_->Read(1);
-  } else if (role_ == Role::kServer) {  // the stream ended between the last check and now
-    peer_.Later(*this, &ModelFabricPeer::HandlerReturns);
+  } else {  // the stream ended between the last check and now
+    peer_.ReadingEnded(*this);
   }
 }
 
@@ -149,10 +149,7 @@ void ModelFabricPeer::Link::OnMessage(base::Bytes message) {
   if (closed_) return;
   const auto envelope = wire::Envelope::Decode(std::move(message));
   const auto decoded = envelope ? wire::DecodeMessage(envelope->payload()) : std::unexpected(envelope.error());
-  if (!decoded) {  // reading stops
-    if (role_ == Role::kServer) peer_.Later(*this, &ModelFabricPeer::HandlerReturns);
-    return;
-  }
+  if (!decoded) return peer_.ReadingEnded(*this);
   ++peer_.received_;
   stream_->Read(1);
   if (const auto* hello = decoded->As<wire::PullHello>()) {
@@ -174,11 +171,8 @@ void ModelFabricPeer::Link::OnEnd(const Status&) {
   end_read_ = true;
   if (handler_returned) return peer_.Retire(*this);
   if (!serving_ || closed_) return;  // the handshake sits out its timeout
-  if (role_ == Role::kServer) {
-    peer_.Later(*this, &ModelFabricPeer::HandlerReturns);
-  } else if (AbandonWrite()) {
-    peer_.WriteFailed(*this);
-  }
+  if (role_ == Role::kClient && AbandonWrite()) return peer_.WriteFailed(*this);
+  peer_.ReadingEnded(*this);
 }
 
 void ModelFabricPeer::Link::Close() {

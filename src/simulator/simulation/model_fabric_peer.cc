@@ -149,23 +149,38 @@ void ModelFabricPeer::Register(Link& link) {
   link.Serve();
 }
 
-// The clean-up runs before the final status is sent, and closes whatever is stored.
+bool ModelFabricPeer::EndsStored(const Link& link) const {
+  return config_.clean_up == FabricCleanUp::kStoredStream || Stored(link.remote()) == &link;
+}
+
+void ModelFabricPeer::ReadingEnded(Link& link) {
+  if (link.role() == Role::kServer) {
+    Later(link, &ModelFabricPeer::HandlerReturns);
+  } else if (config_.clean_up == FabricCleanUp::kOwnStream) {
+    Later(link, &ModelFabricPeer::CleanUp);
+  }
+}
+
+void ModelFabricPeer::CleanUp(Link& link) {
+  if (EndsStored(link)) CloseStored(link.remote());
+}
+
+// The clean-up runs before the final status is sent. A write in progress fails only after that.
 void ModelFabricPeer::HandlerReturns(Link& link) {
   if (link.handler_returned) return;
   link.handler_returned = true;
-  if (link.AbandonWrite()) presumed_dead_.push_back(link.remote());
-  CloseStored(link.remote());
+  CleanUp(link);
+  if (link.AbandonWrite() && EndsStored(link)) presumed_dead_.push_back(link.remote());
   link.Finish({StatusCode::kOk, "", ""});
 }
 
 void ModelFabricPeer::WriteFailed(Link& link) {
-  presumed_dead_.push_back(link.remote());
-  CloseStored(link.remote());
+  if (EndsStored(link)) presumed_dead_.push_back(link.remote());
+  CleanUp(link);
   link.Close();
 }
 
 void ModelFabricPeer::Closed(Link& link) {
-  // A write in progress fails, and its error hook closes whatever is stored by then.
   if (link.AbandonWrite()) WriteFailed(link);
   if (link.role() == Role::kServer) {
     HandlerReturns(link);

@@ -2,8 +2,9 @@
 // (docs/protocol/connections.md#crossing-dials).
 //
 // It dials, pings, opens the stream, sends its handshake message at once and keeps at most one connection per PKI-ID by
-// Fabric's rules: as initiator it gives way to what is stored, as responder it replaces it, and its clean-up closes
-// whatever is stored. It answers each pull hello with a digest of the same nonce, on the same connection.
+// Fabric's rules: as initiator it gives way to what is stored, and as responder it replaces it. What the end of a
+// stream does depends on the release. It answers each pull hello with a digest of the same nonce, on the same
+// connection.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +26,17 @@
 
 namespace grapevine::simulation {
 
+// Fabric's releases differ in what they do when a stream ends.
+enum class FabricCleanUp {
+  // Fabric 3.1.6 forgets the stream if that is still the stored one. Only then does a failed write make the peer dead.
+  kOwnStream,
+  // Fabric 2.5, and 3 before 3.1.6, close whatever is stored for the PKI-ID, even the stream's successor. An initiator
+  // keeps an ended stream until a write fails.
+  kStoredStream
+};
+
 struct ModelFabricConfig {
+  FabricCleanUp clean_up = FabricCleanUp::kOwnStream;
   base::Duration dial_timeout = std::chrono::seconds(3);
   base::Duration conn_timeout = std::chrono::seconds(2);
   std::size_t send_buffer = 200;
@@ -83,6 +94,11 @@ class ModelFabricPeer {
   void Register(Link& link);
   void HandlerReturns(Link& link);
   void WriteFailed(Link& link);
+  // Reacts to the end of reading: the stream is over, or a message could not be decoded.
+  void ReadingEnded(Link& link);
+  // Tells whether the end of this link closes the connection that is stored for its peer.
+  bool EndsStored(const Link& link) const;
+  void CleanUp(Link& link);
   // What a closed link still does: return from its handler, fail its writer, be forgotten.
   void Closed(Link& link);
   std::optional<Waiting> TakeSecondSender(const wire::PkiId& pki_id);

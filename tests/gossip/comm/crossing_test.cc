@@ -106,7 +106,9 @@ void NodeWithFabric(std::uint64_t seed, base::Duration max_skew, bool choose, st
   Node node(crossing.world.AddHost("node" + std::to_string(seed)), crossing.authority, kOrg1, {});
   node.ReceiveAll();
   simulation::Host& host = crossing.world.AddHost("fabric" + std::to_string(seed));
-  simulation::ModelFabricPeer fabric(host, crossing.authority, crossing.authority.Issue(kOrg1, host.name()));
+  simulation::ModelFabricConfig release;  // The seeds take turns between Fabric's releases.
+  if (seed % 2 == 1) release.clean_up = simulation::FabricCleanUp::kStoredStream;
+  simulation::ModelFabricPeer fabric(host, crossing.authority, crossing.authority.Issue(kOrg1, host.name()), release);
   std::size_t fabric_received = 0;
   fabric.OnMessage([&](const wire::PkiId&, const wire::Message&) { ++fabric_received; });
   crossing.Every(crossing.random.Between(0ns, max_skew), 500ms, 40,

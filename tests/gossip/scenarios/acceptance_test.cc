@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,9 @@ using simulation::World;
 using namespace std::chrono_literals;
 
 std::string SeedText(std::uint64_t seed) { return "GRAPEVINE_SEED=" + std::to_string(seed) + " GRAPEVINE_SEEDS=1"; }
+
+// The seeds take turns between Fabric's releases.
+PartyKind FabricOfSeed(std::uint64_t seed) { return seed % 2 == 0 ? PartyKind::kFabric : PartyKind::kFabric2; }
 
 // Two parties that begin to dial each other within `max_skew`; with the nonces 1 (a to b) and 2 (b to a).
 struct Crossing {
@@ -43,7 +47,7 @@ TEST(Acceptance, ANodeAndAFabricPeerCrossingEachOtherAreConnectedWithinThreeSeco
   for (const std::uint64_t seed : grapevine::testing::Seeds(1000)) {
     SCOPED_TRACE(SeedText(seed));
     // Given both dial within 50 ms,
-    Crossing crossing(seed, PartyKind::kNode, PartyKind::kFabric, 50ms);
+    Crossing crossing(seed, PartyKind::kNode, FabricOfSeed(seed), 50ms);
     // when each has something to say after 2 s,
     crossing.world.After(2s, [&] {
       crossing.a->SendHello(*crossing.b, 3);
@@ -59,15 +63,15 @@ TEST(Acceptance, ANodeAndAFabricPeerCrossingEachOtherAreConnectedWithinThreeSeco
   }
 }
 
-// Why that needs rules: the same crossing costs two Fabric peers messages, and they presume each other dead.
+// Why that needs rules: the same crossing costs two Fabric peers messages.
 TEST(Acceptance, TwoFabricPeersCrossingEachOtherLoseMessages) {
-  std::size_t lost = 0;
+  std::set<PartyKind> losers;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    Crossing crossing(seed, PartyKind::kFabric, PartyKind::kFabric, 5ms);
+    Crossing crossing(seed, FabricOfSeed(seed), FabricOfSeed(seed), 5ms);
     crossing.world.scheduler().RunFor(3s);
-    if (!crossing.a->digests().contains(1) && !crossing.b->digests().contains(2)) ++lost;
+    if (!crossing.a->digests().contains(1) && !crossing.b->digests().contains(2)) losers.insert(FabricOfSeed(seed));
   }
-  EXPECT_GT(lost, 0U);
+  EXPECT_EQ(losers.size(), 2U);
 }
 
 // Both streams may live for a while; then one is trimmed.
@@ -164,7 +168,7 @@ TEST(Acceptance, AFabricClientThatDialsTwiceStaysConnected) {
 
 // One stream is enough for both directions.
 TEST(Acceptance, APeerThatCannotBeDialledReceivesPushesAndAnswers) {
-  for (const PartyKind kind : {PartyKind::kFabric, PartyKind::kNode}) {
+  for (const PartyKind kind : {PartyKind::kFabric, PartyKind::kFabric2, PartyKind::kNode}) {
     World world(1);
     Authority authority(1);
     NodeParty inside(world.AddHost("inside"), authority, "Org1MSP");

@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <cstdlib>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "base/ascii.h"
 #include "scenarios/departure_explorer.h"
@@ -92,7 +94,7 @@ class CrossingRun final : private simulation::Chooser {
     }
     if (Survivors() == "none") return "no stream is left";
     // A fault loses what is on its way, and a Fabric peer what it has queued on a stream that it replaces.
-    const bool may_lose = setup_.fault != CrossingFault::kNone || setup_.second == PartyKind::kFabric;
+    const bool may_lose = setup_.fault != CrossingFault::kNone || setup_.second != PartyKind::kNode;
     if (!may_lose && HasLostFirstMessage()) return "a first message is lost";
     for (const std::uint64_t nonce : {kFirstNonce + 1, kFirstNonce + 2, kFirstNonce + 3}) {
       Exchange(nonce);
@@ -182,6 +184,9 @@ class CrossingRun final : private simulation::Chooser {
 
 using CrossingOutcomes = std::set<std::string>;
 
+constexpr std::array kModelledReleases = {std::pair(PartyKind::kFabric, "3.1.6"),
+                                          std::pair(PartyKind::kFabric2, "2.5")};
+
 // Checks each order until one fails, prints their number, and returns which streams have survived in any.
 template <typename Explorer>
 CrossingOutcomes SearchOrders(const std::string& name, const CrossingSetup& setup, Explorer explorer) {
@@ -231,9 +236,11 @@ TEST(Crossing, TwoNodesLoseNothingInAnyOrder) {
 }
 
 TEST(Crossing, ANodeAndAFabricPeerKeepOneStreamInAnyOrder) {
-  const CrossingSetup setup{.second = PartyKind::kFabric, .has_slow_checks = MaxDepartures() > 1};
-  EXPECT_EQ(SearchOrders("beside a model of Fabric, all handshakes", setup, OrdersOfHandshakes()),
-            (CrossingOutcomes{"X", "Y"}));
+  for (const auto& [kind, release] : kModelledReleases) {
+    const CrossingSetup setup{.second = kind, .has_slow_checks = MaxDepartures() > 1};
+    const std::string name = fmt::format("beside a model of Fabric {}, all handshakes", release);
+    EXPECT_EQ(SearchOrders(name, setup, OrdersOfHandshakes()), (CrossingOutcomes{"X", "Y"})) << name;
+  }
 }
 
 TEST(Crossing, TwoNodesReconnectAfterAResetAtAnyMoment) {
@@ -262,21 +269,25 @@ TEST(Crossing, AStopAtAnyMomentLeavesNothingBehind) {
 
 // This is the control: the same search finds what Fabric's rule loses.
 TEST(Crossing, TwoFabricPeersLoseMessagesAndBothStreams) {
-  DepartureExplorer explorer(1);
-  std::size_t orders = 0;
-  std::size_t with_lost_message = 0;
-  std::size_t without_stream = 0;
-  for (; explorer.Next(); ++orders) {
-    CrossingRun run({.first = PartyKind::kFabric, .second = PartyKind::kFabric}, explorer);
-    run.Cross(explorer);
-    if (run.HasLostFirstMessage()) ++with_lost_message;
-    if (run.Survivors() == "none") ++without_stream;
+  for (const auto& [kind, release] : kModelledReleases) {
+    SCOPED_TRACE(release);
+    DepartureExplorer explorer(1);
+    std::size_t orders = 0;
+    std::size_t with_lost_message = 0;
+    std::size_t without_stream = 0;
+    for (; explorer.Next(); ++orders) {
+      CrossingRun run({.first = kind, .second = kind}, explorer);
+      run.Cross(explorer);
+      if (run.HasLostFirstMessage()) ++with_lost_message;
+      if (run.Survivors() == "none") ++without_stream;
+    }
+    fmt::print(
+        "two models of Fabric {}, departures up to 1: {} orders, of which {} lose a message and {} both streams\n",
+        release, orders, with_lost_message, without_stream);
+    EXPECT_FALSE(explorer.diverged());
+    EXPECT_GT(with_lost_message, 0U);
+    EXPECT_GT(without_stream, 0U);
   }
-  fmt::print("two models of Fabric, departures up to 1: {} orders, of which {} lose a message and {} both streams\n",
-             orders, with_lost_message, without_stream);
-  EXPECT_FALSE(explorer.diverged());
-  EXPECT_GT(with_lost_message, 0U);
-  EXPECT_GT(without_stream, 0U);
 }
 
 }  // namespace

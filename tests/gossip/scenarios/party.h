@@ -157,12 +157,14 @@ class NodeParty final : public Party {
   base::Handle checks_;
 };
 
-enum class PartyKind { kFabric, kNode };
+enum class PartyKind { kFabric, kFabric2, kNode };  // The first two are Fabric 3.1.6 and 2.5.
 
 inline std::unique_ptr<Party> MakeParty(PartyKind kind, simulation::Host& host, simulation::Authority& authority,
                                         const std::string& organization = "Org1MSP") {
-  if (kind == PartyKind::kFabric) return std::make_unique<FabricParty>(host, authority, organization);
-  return std::make_unique<NodeParty>(host, authority, organization);
+  if (kind == PartyKind::kNode) return std::make_unique<NodeParty>(host, authority, organization);
+  simulation::ModelFabricConfig config;
+  if (kind == PartyKind::kFabric2) config.clean_up = simulation::FabricCleanUp::kStoredStream;
+  return std::make_unique<FabricParty>(host, authority, organization, config);
 }
 
 }  // namespace grapevine::scenarios

@@ -20,10 +20,11 @@ wire::Envelope Hello() { return wire::UnsignedEnvelope(wire::NewMessage(wire::Pu
 struct ModelFabricPeerTest : ::testing::Test {
   World world{1};
   Authority authority{1};
+  ModelFabricConfig config;
   std::vector<std::unique_ptr<ModelFabricPeer>> peers;
 
   ModelFabricPeer& Add(const std::string& name, base::Bytes identity) {
-    peers.push_back(std::make_unique<ModelFabricPeer>(world.AddHost(name), authority, std::move(identity)));
+    peers.push_back(std::make_unique<ModelFabricPeer>(world.AddHost(name), authority, std::move(identity), config));
     return *peers.back();
   }
   ModelFabricPeer& Add(const std::string& name) { return Add(name, authority.Issue("Org1MSP", name)); }
@@ -45,8 +46,35 @@ TEST_F(ModelFabricPeerTest, OneConnectionServesBothDirections) {
   EXPECT_EQ(b.messages_received(), 2U);
 }
 
+TEST_F(ModelFabricPeerTest, ASecondIncomingStreamOfOneIdentityEndsOnlyTheFirst) {
+  ModelFabricPeer& server = Add("server");
+  const base::Bytes identity = authority.Issue("Org1MSP", "twin");
+  ModelFabricPeer& first = Add("first", identity);
+  ModelFabricPeer& second = Add("second", identity);
+  Send(first, server);
+  Send(second, server);
+  EXPECT_EQ(server.LiveConnection(first.pki_id()), Role::kServer);
+  EXPECT_EQ(first.LiveConnection(server.pki_id()), std::nullopt);
+  EXPECT_EQ(second.LiveConnection(server.pki_id()), Role::kClient);
+  EXPECT_EQ(second.messages_received(), 1U);
+  EXPECT_TRUE(server.presumed_dead().empty());
+}
+
+TEST_F(ModelFabricPeerTest, AClientForgetsAnEndedConnectionAndDialsForTheNextMessage) {
+  ModelFabricPeer& a = Add("a");
+  ModelFabricPeer& b = Add("b");
+  Send(a, b);
+  b.CloseConn(a.pki_id());
+  world.scheduler().RunFor(100ms);
+  EXPECT_EQ(world.network().connections(), 0U);
+  Send(a, b);
+  EXPECT_EQ(b.messages_received(), 2U);
+  EXPECT_TRUE(a.presumed_dead().empty());
+}
+
 // The earlier stream is replaced, and its clean-up ends the later one.
-TEST_F(ModelFabricPeerTest, ASecondIncomingStreamOfOneIdentityEndsBoth) {
+TEST_F(ModelFabricPeerTest, InFabric2ASecondIncomingStreamOfOneIdentityEndsBoth) {
+  config.clean_up = FabricCleanUp::kStoredStream;
   ModelFabricPeer& server = Add("server");
   const base::Bytes identity = authority.Issue("Org1MSP", "twin");
   ModelFabricPeer& first = Add("first", identity);
@@ -60,7 +88,8 @@ TEST_F(ModelFabricPeerTest, ASecondIncomingStreamOfOneIdentityEndsBoth) {
 }
 
 // The dead client-side connection is found by the message that it loses.
-TEST_F(ModelFabricPeerTest, ADeadClientConnectionCostsAMessageAndAPresumedDeath) {
+TEST_F(ModelFabricPeerTest, InFabric2ADeadClientConnectionCostsAMessageAndAPresumedDeath) {
+  config.clean_up = FabricCleanUp::kStoredStream;
   ModelFabricPeer& a = Add("a");
   ModelFabricPeer& b = Add("b");
   Send(a, b);
