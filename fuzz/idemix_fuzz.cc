@@ -1,5 +1,5 @@
-// Idemix keys, identities, signatures and principals: no input may do more than fail. An input has a serialised
-// identity, a message, a signature, a principal and an issuer's key.
+// Idemix definitions, identities, signatures and principals: no input may do more than fail. An input has a serialised
+// identity, a message, a signature, a principal and an IdemixMSPConfig.
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,8 +15,8 @@ namespace {
 using msp::idemix::DecodedMessage;
 using msp::idemix::MessageType;
 
-msp::MspManagerPtr ManagerOf(const std::string& key) {
-  return msp::MspManager::Create({msp::Msp::CreateIdemix("Org3MSP", key, msp::MspVersion::kV1_4_3)}).value();
+msp::MspManagerPtr ManagerOf(const std::string& config) {
+  return msp::MspManager::Create({msp::Msp::CreateIdemix("Org3MSP", config, msp::MspVersion::kV1_4_3)}).value();
 }
 
 void CheckEncoding(MessageType type, const std::string& encoded) {
@@ -29,28 +29,28 @@ void CheckEncoding(MessageType type, const std::string& encoded) {
 }  // namespace
 
 bool Fuzz(std::string_view input) {
-  static const msp::MspManagerPtr kUsualManager = ManagerOf(msp::IdemixKey());
+  static const msp::MspManagerPtr kUsualManager = ManagerOf(msp::IdemixConfig());
   const std::string serialized = TakePart(input);
   const std::string message = TakePart(input);
   const std::string signature = TakePart(input);
   ::common::MSPPrincipal principal;
   (void)principal.ParseFromString(TakePart(input));
-  const std::string key = TakePart(input);
-  CheckEncoding(MessageType::kIssuerKey, key);
+  const std::string config = TakePart(input);
+  if (const auto fields = wire::ReadFlat(config)) CheckEncoding(MessageType::kIssuerKey, std::string(fields->bytes[2]));
   CheckEncoding(MessageType::kSignature, signature);
-  const msp::MspManagerPtr manager = key.empty() ? kUsualManager : ManagerOf(key);
+  const msp::MspManagerPtr manager = config.empty() ? kUsualManager : ManagerOf(config);
+  const msp::Msp& organization = *manager->Find("Org3MSP");
+  Require(organization.CheckIssuerKey() || !organization.troubles().empty(), "a key that fails is a trouble");
   const auto identity = manager->Deserialize(serialized);
   if (!identity) return false;
   Require(msp::idemix::MayBeAnonymous(serialized), "every proof waits for a turn");
   const auto claims = msp::idemix::Claims::Read(msp::ParseSerializedIdentity(serialized)->id_bytes);
   Require(claims, "an identity has claims");
   CheckEncoding(MessageType::kProof, claims->proof);
-  const msp::idemix::Verdict verdict = (*identity)->idemix()->CheckSignature({message, {}}, signature);
-  Require(verdict.reason.empty() == (verdict.kind == msp::idemix::Verdict::Kind::kValid), "a refusal has a reason");
-  const msp::IdentityPtr in_block = msp::idemix::AsInBlock(*identity);
-  const bool satisfies = manager->CheckPrincipal(*in_block, principal).has_value();
-  Require(!satisfies || in_block->validation(), "only a valid identity satisfies a principal");
-  Require(satisfies || !manager->CheckPrincipal(**identity, principal), "a request is not laxer than a block");
+  const auto signs = (*identity)->Verify(message, signature);
+  Require(signs || !signs.error().message.empty(), "a refusal has a reason");
+  const bool satisfies = manager->CheckPrincipal(**identity, principal).has_value();
+  Require(!satisfies || (*identity)->validation(), "only a valid identity satisfies a principal");
   return true;
 }
 
@@ -67,7 +67,7 @@ std::vector<std::string> Seeds() {
     seeds.push_back(JoinParts(
         {msp::IdemixBytes(row, "identity"), msp::IdemixBytes(row, "message"), msp::IdemixBytes(row, "signature"),
          msp::IdemixBytes(principals[seeds.size() % principals.size()], "principal"),
-         organization == "main" ? "" : msp::IdemixKeyIn(msp::IdemixRow(organizations, organization))}));
+         organization == "main" ? "" : msp::IdemixConfigIn(msp::IdemixRow(organizations, organization))}));
   }
   return seeds;
 }

@@ -9,19 +9,19 @@
 namespace grapevine::msp {
 namespace {
 
-MspPtr MakeIdemixMsp(const std::string& key) { return Msp::CreateIdemix("Org3MSP", key, MspVersion::kV1_4_3); }
+MspPtr MakeIdemixMsp(const std::string& config) { return Msp::CreateIdemix("Org3MSP", config, MspVersion::kV1_4_3); }
 
 void BM_IdemixKey(benchmark::State& state) {
-  const std::string key = IdemixKey();
+  const std::string config = IdemixConfig();
   for ([[maybe_unused]] auto _ : state) {
-    if (!MakeIdemixMsp(key)->CheckIssuerKey()) state.SkipWithError("refused");
+    if (!MakeIdemixMsp(config)->CheckIssuerKey()) state.SkipWithError("refused");
   }
 }
 BENCHMARK(BM_IdemixKey)->Unit(benchmark::kMillisecond);
 
-// Decodes an identity and verifies its proof.
+// Decodes an identity and verifies its proof. The signature of its epoch is verified only the first time.
 void BM_IdemixIdentity(benchmark::State& state) {
-  const MspPtr msp = MakeIdemixMsp(IdemixKey());
+  const MspPtr msp = MakeIdemixMsp(IdemixConfig());
   const std::string id_bytes = IdemixSigner().id_bytes();
   for ([[maybe_unused]] auto _ : state) {
     if (!msp->Deserialize(id_bytes).value()->validation()) state.SkipWithError("refused");
@@ -31,7 +31,7 @@ BENCHMARK(BM_IdemixIdentity)->Unit(benchmark::kMillisecond);
 
 void BM_IdemixSignature(benchmark::State& state) {
   const IdemixSigner signer;
-  const IdentityPtr identity = MakeIdemixMsp(IdemixKey())->Deserialize(signer.id_bytes()).value();
+  const IdentityPtr identity = MakeIdemixMsp(IdemixConfig())->Deserialize(signer.id_bytes()).value();
   const std::string message(300, 'm');
   const std::string signature = signer.Sign(message);
   for ([[maybe_unused]] auto _ : state) {

@@ -1,6 +1,7 @@
 #include "validation/anonymous_signers.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 
 #include "msp/idemix/member.h"
@@ -10,12 +11,18 @@
 namespace grapevine::validation {
 namespace {
 
-using IdemixVerdict = msp::idemix::Verdict;
-
-void NoteIdemixProblem(const char* part, const msp::Identity& signer, const IdemixVerdict& verdict,
+void NoteIdemixProblem(const char* part, const msp::Identity& signer, const base::Error& error,
                        TransactionSigners& found) {
   if (!found.idemix_problem.empty()) return;
-  found.idemix_problem = fmt::format("{} of MSP {}: {}", part, signer.msp_id(), verdict.reason);
+  found.idemix_problem = fmt::format("{} of MSP {}: {}", part, signer.msp_id(), error.message);
+}
+
+// Fabric may accept the members of an organisation whose key fails its check here.
+bool IsUndecidedMember(const msp::Identity& signer) { return !signer.idemix()->organization->issuer; }
+
+msp::IdentityPtr AsIfProofHeld(const msp::Identity& signer) {
+  return std::make_shared<const msp::Identity>(signer.msp_id(), signer.idemix(), signer.identifier(),
+                                               signer.organizational_units().front(), base::Result<void>());
 }
 
 }  // namespace
@@ -26,38 +33,24 @@ bool HasSigner(std::span<const msp::IdentityPtr> signers, const msp::Identity& s
   });
 }
 
-// A sum at infinity is accepted: the orderer has checked it with Fabric's code, and a stop would let any writer halt
-// the peer.
 void CheckAnonymousCreator(const msp::IdentityPtr& creator, const Transaction& transaction, TransactionSigners& found) {
-  const msp::idemix::Member& member = *creator->idemix();
-  if (!member.organization->issuer) {
-    found.undecided_creator = creator;
-    return NoteIdemixProblem("creator", *creator, member.proof, found);
-  }
-  const IdemixVerdict verdict = member.proof.is_refused_by_fabric()
-                                    ? member.proof
-                                    : member.CheckSignature({transaction.payload, {}}, transaction.signature);
-  if (verdict.is_refused_by_fabric()) return NoteIdemixProblem("creator", *creator, verdict, found);
-  found.creator = msp::idemix::AsInBlock(creator);
+  if (IsUndecidedMember(*creator)) found.undecided_creator = creator;
+  base::Result<void> good = creator->validation();
+  if (good) good = creator->Verify(transaction.payload, transaction.signature);
+  if (!good) return NoteIdemixProblem("creator", *creator, good.error(), found);
+  found.creator = creator;
 }
 
-// A good signature takes its pseudonym's place even if the proof is false. So after an undecided endorsement, all later
-// ones under that pseudonym are undecided too.
+// A good signature takes its pseudonym's place even if the proof is false.
 void CheckAnonymousEndorser(const msp::IdentityPtr& endorser, const Transaction& transaction,
                             const Endorsement& endorsement, TransactionSigners& found) {
   if (HasSigner(found.endorsers, *endorser)) return;
-  const msp::idemix::Member& member = *endorser->idemix();
-  const IdemixVerdict signature =
-      member.CheckSignature({transaction.response, endorsement.endorser}, endorsement.signature);
-  if (signature.kind != IdemixVerdict::Kind::kValid) NoteIdemixProblem("endorser", *endorser, signature, found);
-  if (signature.is_refused_by_fabric()) return;
-  const bool has_undecided_proof = member.proof.kind == IdemixVerdict::Kind::kUndecided;
-  if (has_undecided_proof || member.proof.is_refused_by_fabric()) {
-    NoteIdemixProblem("endorser", *endorser, member.proof, found);
-  }
-  const bool is_undecided = has_undecided_proof || signature.kind == IdemixVerdict::Kind::kUndecided ||
-                            HasSigner(found.undecided_endorsers, *endorser);
-  (is_undecided ? found.undecided_endorsers : found.endorsers).push_back(msp::idemix::AsInBlock(endorser));
+  if (IsUndecidedMember(*endorser)) found.undecided_endorsers.push_back(AsIfProofHeld(*endorser));
+  const auto good =
+      endorser->idemix()->CheckSignature({transaction.response, endorsement.endorser}, endorsement.signature);
+  if (!good) return NoteIdemixProblem("endorser", *endorser, good.error(), found);
+  if (!endorser->validation()) NoteIdemixProblem("endorser", *endorser, endorser->validation().error(), found);
+  found.endorsers.push_back(endorser);
 }
 
 void NoteMalformedSigner(const msp::MspManager& manager, base::ByteView serialized, const char* part,
@@ -76,13 +69,10 @@ base::Result<void> CheckDecided(const msp::Policy& policy, const msp::MspManager
     principal.ParseFromString(serialized);  // The policy has serialised it itself.
     for (const msp::IdentityPtr& endorser : signers.undecided_endorsers) {
       if (!manager.CheckPrincipal(*endorser, principal)) continue;
-      const auto& issuer = endorser->idemix()->organization->issuer;
       return base::Fail(base::ErrorCode::kInvalid,
-                        "a policy asks about an endorser of the Idemix MSP '{}', {}; only a Fabric peer can validate "
-                        "this channel further",
-                        endorser->msp_id(),
-                        issuer ? "whose proof or signature has a sum at infinity"
-                               : "whose issuer's key fails its check: " + issuer.error().message);
+                        "a policy asks about an endorser of the Idemix MSP '{}', whose key fails its check: {}; only a "
+                        "Fabric peer can validate this channel further",
+                        endorser->msp_id(), endorser->idemix()->organization->issuer.error().message);
     }
   }
   return {};

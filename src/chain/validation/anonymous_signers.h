@@ -1,5 +1,4 @@
-// Finds the Idemix signers of a transaction. Here, unlike in requests, the peer accepts all that Fabric does
-// (docs/protocol/idemix.md#in-blocks-and-in-requests). Internal to the library. Any thread.
+// Finds the Idemix signers of a transaction (docs/protocol/idemix.md). Internal to the library. Any thread.
 #pragma once
 
 #include <span>

@@ -23,7 +23,7 @@ std::size_t MemoryOfIdentity(const msp::Identity& identity) {
          kBytesPerUnit * identity.organizational_units().size();
 }
 
-// A false Idemix proof has cost as much as a good one, unless it was malformed.
+// A false Idemix proof has cost as much as a good one, unless it was malformed or of another epoch.
 bool IsWorthKnowing(const msp::Identity& identity) {
   const base::Result<void>& valid = identity.validation();
   return valid || (identity.is_anonymous() && valid.error().code == base::ErrorCode::kDenied);
@@ -32,8 +32,8 @@ bool IsWorthKnowing(const msp::Identity& identity) {
 // Identities are known for as long as their owner lives, which is their Msp.
 using IdentityOwner = std::shared_ptr<const void>;
 
-// Anonymous identities have one owner that never goes, and their digests cover the issuer's key instead. The stored and
-// the validated configuration may each have an Msp for one key, and would otherwise both verify a proof.
+// Anonymous identities have one owner that never goes, and their digests cover the MSP's definition instead. The stored
+// and the validated configuration may each have an Msp for one definition, and would otherwise both verify a proof.
 const IdentityOwner& OwnerOfAnonymous() {
   static const auto* const kOwner = new IdentityOwner(std::make_shared<const bool>());
   return *kOwner;

@@ -21,7 +21,7 @@ inline constexpr std::size_t kMaxKnownIdentityBytes = 4096;
 void LimitKnownIdentities(std::size_t memory_bytes);
 
 // Returns what MspManager::Deserialize does. An identity is known only to the Msp object that has validated it, so a
-// changed MSP validates it again; an anonymous one is known to all with that issuer's key. Any thread; run it on a
+// changed MSP validates it again; an anonymous one is known to all with the same definition. Any thread; run it on a
 // worker.
 base::Result<msp::IdentityPtr> DeserializeKnown(const msp::MspManager& manager, base::ByteView serialized);
 

@@ -13,7 +13,6 @@
 #include "common/configtx.pb.h"
 #include "msp/config_message.h"
 #include "msp/config_values.h"
-#include "msp/idemix/member.h"
 
 namespace grapevine::msp {
 
@@ -103,16 +102,6 @@ Result<void> CheckReadSet(const Elements& read, const Elements& current) {
   return {};
 }
 
-// An Idemix signer counts as it does in a block's transactions, unless Fabric's verdict on it cannot be computed.
-bool HasSignedUpdate(const Identity& signer, const ::common::ConfigSignature& signature, const std::string& update) {
-  if (!signer.is_anonymous())
-    return signer.Verify(signature.signature_header() + update, signature.signature()).has_value();
-  using Kind = idemix::Verdict::Kind;
-  const idemix::Member& member = *signer.idemix();
-  return member.proof.kind != Kind::kUndecided &&
-         member.CheckSignature({signature.signature_header(), update}, signature.signature()).kind == Kind::kValid;
-}
-
 // Each signature covers a copy of the update, so they are verified one at a time.
 Result<std::vector<IdentityPtr>> SignersOf(const ::common::ConfigUpdateEnvelope& envelope, const MspManager& members) {
   std::vector<IdentityPtr> signers;
@@ -127,8 +116,9 @@ Result<std::vector<IdentityPtr>> SignersOf(const ::common::ConfigUpdateEnvelope&
     const bool has_signed = std::ranges::any_of(signers, [&](const IdentityPtr& earlier) {
       return earlier->msp_id() == (*signer)->msp_id() && earlier->identifier() == (*signer)->identifier();
     });
-    if (!has_signed && HasSignedUpdate(**signer, signature, envelope.config_update())) {
-      signers.push_back(idemix::AsInBlock(std::move(*signer)));
+    if (!has_signed &&
+        (*signer)->Verify(signature.signature_header() + envelope.config_update(), signature.signature())) {
+      signers.push_back(std::move(*signer));
     }
   }
   return signers;

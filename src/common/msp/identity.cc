@@ -25,9 +25,8 @@ Identity::Identity(std::string msp_id, std::shared_ptr<const idemix::Member> mem
 
 base::Result<void> Identity::Verify(base::ByteView message, base::ByteView signature) const {
   if (is_anonymous()) {
-    const idemix::Verdict verdict = idemix_->CheckSignature({message, {}}, signature);
-    if (verdict.kind == idemix::Verdict::Kind::kValid) return {};
-    return base::Fail(base::ErrorCode::kInvalid, "{}", verdict.reason);
+    const auto good = idemix_->CheckSignature({message, {}}, signature);
+    return good ? good : base::Fail(base::ErrorCode::kInvalid, "{}", good.error().message);
   }
   return key().Verify(signature, message, hash_, crypto::TrailingBytes::kTolerated);
 }

@@ -77,7 +77,7 @@ INSTANTIATE_TEST_SUITE_P(Chains, TrustedChainTest,
                          [](const auto& chain) { return chain.param; });
 
 TEST(TrustedBlocksTest, NeedNoSignaturesEvenInARebuild) {
-  TakenOverChain world("agreement/idemix-undecided");
+  TakenOverChain world("agreement/idemix-other-curve");
   world.TakeOver(world.stored.size());
   EXPECT_EQ(world.committer->height(), world.stored.size());
   world.committer->Rebuild("a test");

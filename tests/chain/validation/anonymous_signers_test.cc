@@ -46,30 +46,27 @@ struct IdemixChain {
   ChainValidator validator{state, chain.database(), ids.Finder(), {}};
 };
 
-// The block before the last has undecided creators, and undecided endorsers that no policy asks about.
-TEST(UndecidedIdemix, ASumAtInfinityStopsOnlyWhereAPolicyAsksAboutItsEndorser) {
-  IdemixChain world("idemix-undecided");
-  for (std::size_t transaction = 0; transaction < 3; ++transaction) {
-    EXPECT_THAT(world.StopAt(transaction, world.validator.position().config), HasSubstr("has a sum at infinity"));
-  }
+TEST(IdemixChains, AMemberCountsUntilAConfigurationChangesTheEpochOrTheRevocationKey) {
+  EXPECT_EQ(GoldenFolder(grapevine::testing::TestData() / "validation/agreement/idemix-epochs").ValidateAll(), "");
 }
 
-// The last block has one transaction that an Idemix member has created, and one that it has endorsed.
-TEST(UndecidedIdemix, AKeyThatFailsItsCheckStopsAtItsCreatorsAndEndorsers) {
-  IdemixChain world("idemix-member-signs");
-  std::string block = world.chain.blocks().end()[-2].ToString();
-  block[block.find("RevocationHandle")] = 'r';
-  const auto config = msp::ChannelConfig::FromBlock(block).value();
-  EXPECT_THAT(world.StopAt(0, config), HasSubstr("creator of MSP Org3MSP: the Idemix issuer's key fails its check"));
-  EXPECT_THAT(world.StopAt(1, config), HasSubstr("endorser of the Idemix MSP 'Org3MSP', whose issuer's key fails"));
+// The block before the last has an endorser that no policy asks about. The last block has one transaction that an
+// Idemix member has created, and one that it has endorsed.
+TEST(IdemixChains, AnotherCurveStopsAtItsCreatorsAndAtEndorsersThatAPolicyAsksAbout) {
+  IdemixChain world("idemix-other-curve");
+  const msp::ChannelConfigPtr config = world.validator.position().config;
+  EXPECT_THAT(world.StopAt(0, config),
+              HasSubstr("creator of MSP Org3MSP: the organisation's Idemix key fails its check"));
+  EXPECT_THAT(world.StopAt(1, config),
+              HasSubstr("endorser of the Idemix MSP 'Org3MSP', whose key fails its check: its curve_id"));
 }
 
 class AnonymousSignersTest : public ::testing::Test {
  protected:
   ~AnonymousSignersTest() override { LimitKnownIdentities(kUsualKnownIdentitiesMemory); }
 
-  static msp::MspManagerPtr ManagerWithKeyOf(const std::string& organization) {
-    const auto one = msp::Msp::CreateIdemix("Org3MSP", msp::IdemixKey(organization), msp::MspVersion::kV1_4_3);
+  static msp::MspManagerPtr ManagerOf(const std::string& organization) {
+    const auto one = msp::Msp::CreateIdemix("Org3MSP", msp::IdemixConfig(organization), msp::MspVersion::kV1_4_3);
     return msp::MspManager::Create({one}).value();
   }
   std::string Part(const std::string& row, const char* field) const {
@@ -99,23 +96,16 @@ class AnonymousSignersTest : public ::testing::Test {
     return msp::MakeSignaturePolicy(envelope, manager_).value();
   }
 
-  static constexpr char kUndecided[] = "signature: t and pseudonym at infinity, hashed as (0, 1)";
   const nlohmann::json vectors_ = msp::ReadIdemixFile("signatures.json");
-  const msp::MspManagerPtr manager_ = ManagerWithKeyOf("main");
+  msp::MspManagerPtr manager_ = ManagerOf("main");
 };
 
-TEST_F(AnonymousSignersTest, ABorrowedProofCountsInABlockButNotInARequest) {
+TEST_F(AnonymousSignersTest, TheProofOfAnotherPseudonymCountsNeitherForACreatorNorForAnEndorser) {
   const std::string row = "identity: not the proof's pseudonym, other secret";
-  const msp::PolicyPtr members = Policy(AnyMemberOf({"Org3MSP"}));
   TransactionSigners found = CreatedBy(row);
-  ASSERT_NE(found.creator, nullptr);
+  EXPECT_EQ(found.creator, nullptr);
   Endorse(row, found);
-  EXPECT_TRUE(members->EvaluateSigners(found.endorsers));
-  EXPECT_EQ(found.idemix_problem, "");
-  const msp::SignedData request{.data = base::Bytes(Part(row, "message")),
-                                .identity = base::Bytes(Part(row, "identity")),
-                                .signature = base::Bytes(Part(row, "signature"))};
-  EXPECT_FALSE(members->EvaluateSigners(SignersOfRequest(*manager_, request)));
+  EXPECT_FALSE(Policy(AnyMemberOf({"Org3MSP"}))->EvaluateSigners(found.endorsers));
 }
 
 TEST_F(AnonymousSignersTest, ARefusedSignerHasItsReason) {
@@ -129,22 +119,14 @@ TEST_F(AnonymousSignersTest, ARefusedSignerHasItsReason) {
   NoteMalformedSigner(*manager_, Part("identity: another MSP id", "identity"), "endorser", found);
   EXPECT_EQ(found.idemix_problem, "");
   NoteMalformedSigner(*manager_, Part("identity: pseudonym of 62 bytes", "identity"), "endorser", found);
-  EXPECT_THAT(found.idemix_problem, HasSubstr("has 62 bytes"));
-}
-
-TEST_F(AnonymousSignersTest, AnUndecidedEndorserMayHideALaterOneWithItsPseudonym) {
-  TransactionSigners found;
-  Endorse(kUndecided, found);
-  Endorse("identity: pseudonym (0, 0), signed for infinity", found);
-  Endorse("plain", found);
-  EXPECT_EQ(found.undecided_endorsers.size(), 2U);
-  EXPECT_EQ(found.endorsers, std::vector{Known("plain")});
+  EXPECT_THAT(found.idemix_problem, HasSubstr("coordinates of 32 bytes"));
 }
 
 // A channel's default policy for endorsements asks for peers of every organisation, so any writer could stop it.
 TEST_F(AnonymousSignersTest, AnUndecidedEndorserStopsNoPolicyThatItCannotSatisfy) {
+  manager_ = ManagerOf("a key on BN254");
   TransactionSigners found;
-  Endorse(kUndecided, found);
+  Endorse("plain", found);
   ::common::SignaturePolicyEnvelope peers;
   ASSERT_TRUE(peers.ParseFromString(AnyMemberOf({"Org3MSP"})));
   peers.mutable_identities(0)->set_principal(wire::FieldWriter().Bytes(1, "Org3MSP").Integer(2, 3).Take());
@@ -155,12 +137,20 @@ TEST_F(AnonymousSignersTest, AnUndecidedEndorserStopsNoPolicyThatItCannotSatisfy
   EXPECT_FALSE(CheckDecided(*msp::MakeNoneOfPolicy("Endorsement", {members}, manager_), *manager_, found));
 }
 
-TEST_F(AnonymousSignersTest, AProofIsVerifiedOnceForEachKeyAndWithinTheMemory) {
+// The three definitions have the same issuer's key.
+TEST_F(AnonymousSignersTest, AKnownIdentityIsVerifiedAgainUnderAnotherEpochOrRevocationKey) {
+  const std::string member = Part("revocation: epoch 0 in epoch 0", "identity");
+  EXPECT_TRUE(DeserializeKnown(*ManagerOf("epoch 0"), member).value()->validation());
+  EXPECT_FALSE(DeserializeKnown(*ManagerOf("epoch 1"), member).value()->validation());
+  EXPECT_FALSE(DeserializeKnown(*ManagerOf("main"), member).value()->validation());
+}
+
+TEST_F(AnonymousSignersTest, AProofIsVerifiedOnceForEachDefinitionAndWithinTheMemory) {
   for (const char* row : {"plain", "proof: c altered"}) EXPECT_EQ(Known(row), Known(row)) << row;
   EXPECT_TRUE(Known("plain")->validation());
   EXPECT_FALSE(Known("proof: c altered")->validation());
-  EXPECT_EQ(DeserializeKnown(*ManagerWithKeyOf("main"), Part("plain", "identity")).value(), Known("plain"));
-  EXPECT_FALSE(DeserializeKnown(*ManagerWithKeyOf("other"), Part("plain", "identity")).value()->validation());
+  EXPECT_EQ(DeserializeKnown(*ManagerOf("main"), Part("plain", "identity")).value(), Known("plain"));
+  EXPECT_FALSE(DeserializeKnown(*ManagerOf("other"), Part("plain", "identity")).value()->validation());
   // A malformed proof costs nothing, and so must not take the place of another.
   const msp::IdentityPtr malformed = Known("proof: no A'");
   EXPECT_EQ(malformed.use_count(), 1);

@@ -24,8 +24,8 @@ class IdemixTest : public ::testing::Test {
   const MspManager& ManagerOf(const std::string& organization, MspVersion version = MspVersion::kV1_4_3) {
     MspManagerPtr& manager = managers_[{organization, version}];
     if (manager == nullptr) {
-      const std::string key = IdemixKeyIn(IdemixRow(organizations_, organization));
-      manager = MspManager::Create({Msp::CreateIdemix("Org3MSP", key, version)}).value();
+      const std::string config = IdemixConfigIn(IdemixRow(organizations_, organization));
+      manager = MspManager::Create({Msp::CreateIdemix("Org3MSP", config, version)}).value();
     }
     return *manager;
   }
@@ -50,41 +50,55 @@ class IdemixTest : public ::testing::Test {
   std::map<std::pair<std::string, MspVersion>, MspManagerPtr> managers_;
 };
 
-TEST_F(IdemixTest, EveryVectorHasFabricsVerdictOrIsUndecided) {
-  using Kind = idemix::Verdict::Kind;
-  ASSERT_EQ(Vectors().size(), 165U);
+// Only older releases load this key. All its proofs have a point at infinity, so it fails its check here.
+constexpr char kIssuerWithSecretZero[] = "secret 0, so W at infinity";
+
+TEST_F(IdemixTest, EveryVectorHasFabricsVerdict) {
+  ASSERT_EQ(Vectors().size(), 197U);
   for (const nlohmann::json& row : Vectors()) {
+    if (row.at("organisation") == kIssuerWithSecretZero) continue;
     SCOPED_TRACE(row.at("name").get<std::string>());
     const auto identity = IdentityIn(row);
     ASSERT_EQ(identity.has_value(), row.at("decodes").get<bool>());
     if (!identity) continue;
     EXPECT_TRUE(idemix::MayBeAnonymous(IdemixBytes(row, "identity")));
     EXPECT_EQ((*identity)->identifier(), row.at("identifier").get<std::string>());
-    const idemix::Member& member = *(*identity)->idemix();
-    const std::string message = IdemixBytes(row, "message");
-    const std::map<std::string, idemix::Verdict> verdicts = {
-        {"valid", member.proof}, {"verifies", member.CheckSignature({message, {}}, IdemixBytes(row, "signature"))}};
-    for (const auto& [question, verdict] : verdicts) {
-      EXPECT_EQ(verdict.kind == Kind::kUndecided, row.value("undecided", "") == question) << question;
-      EXPECT_EQ(verdict.reason.empty(), verdict.kind == Kind::kValid) << question;
-      if (verdict.kind == Kind::kUndecided) continue;
-      EXPECT_EQ(!verdict.is_refused_by_fabric(), row.at(question).get<bool>()) << question;
-    }
-    EXPECT_EQ(idemix::AsInBlock(*identity)->validation().has_value(), row.at("valid").get<bool>());
+    EXPECT_EQ((*identity)->validation().has_value(), row.at("valid").get<bool>());
+    EXPECT_EQ((*identity)->Verify(IdemixBytes(row, "message"), IdemixBytes(row, "signature")).has_value(),
+              row.at("verifies").get<bool>());
   }
 }
 
-TEST_F(IdemixTest, AKeyPassesItsCheckIfFabricAcceptsIt) {
-  // Fabric refuses these for parts of the definition that a peer does not use.
-  const std::set<std::string> with_good_keys = {"with a signer of another OU", "with an empty signer",
-                                                "no revocation key",           "revocation key in DER",
-                                                "revocation key Ed25519",      "MSP type 2"};
+TEST_F(IdemixTest, ADefinitionIsUsableIfAReleaseLoadsItAndIsATroubleUnlessTheNewestDoes) {
+  // Fabric refuses these for parts of the definition that Msp::CreateIdemix does not read.
+  const std::set<std::string> with_good_keys = {"with a signer of another OU", "with an empty signer", "MSP type 2"};
   for (const nlohmann::json& row : organizations_) {
     const std::string name = row.at("name");
-    EXPECT_EQ(ManagerOf(name).Find("Org3MSP")->CheckIssuerKey().has_value(),
-              row.at("accepted") == true || with_good_keys.contains(name))
-        << name;
+    SCOPED_TRACE(name);
+    const Msp& msp = *ManagerOf(name).Find("Org3MSP");
+    const bool is_current = (row.at("accepted") == true && name != "a key on BN254") || with_good_keys.contains(name);
+    const bool is_outdated = row.value("fabric_2_5", false) && name != kIssuerWithSecretZero;
+    EXPECT_EQ(msp.CheckIssuerKey().has_value(), is_current || is_outdated);
+    if (is_current) {
+      EXPECT_THAT(msp.troubles(), ::testing::IsEmpty());
+    } else {
+      EXPECT_THAT(msp.troubles(), ::testing::ElementsAre(HasSubstr(is_outdated ? "only Fabric 3.1.5 and earlier"
+                                                                               : "key fails its check")));
+    }
   }
+  EXPECT_THAT(ManagerOf("a key on BN254").Find("Org3MSP")->troubles().at(0), HasSubstr("curve_id is \"BN254\""));
+}
+
+TEST_F(IdemixTest, AGoodSignatureOfAnEpochIsRememberedOnceInAllItsEncodings) {
+  const auto remembered_after = [&](const char* row) {
+    return IdentityIn(IdemixRow(Vectors(), row)).value()->idemix()->organization->revocation->remembered();
+  };
+  EXPECT_EQ(remembered_after("revocation: by another key"), 0U);
+  EXPECT_EQ(remembered_after("revocation: signature with low s"), 1U);
+  EXPECT_EQ(remembered_after("revocation: signature with high s"), 1U);
+  EXPECT_EQ(remembered_after("revocation: signature with a byte behind s"), 1U);
+  EXPECT_THAT(RefusalOf("revocation: signature of epoch 0 for epoch 1"), HasSubstr("not signed"));
+  EXPECT_EQ(remembered_after("revocation: epoch 7 in epoch 0"), 2U);
 }
 
 TEST_F(IdemixTest, PrincipalsAreSatisfiedAsAtFabric) {
@@ -94,7 +108,7 @@ TEST_F(IdemixTest, PrincipalsAreSatisfiedAsAtFabric) {
         std::pair(MspVersion::kV3_0, "satisfied_in_1.4.3")}) {
     const MspManager& manager = ManagerOf("main", version);
     for (const nlohmann::json& who : file.at("identities")) {
-      const IdentityPtr identity = idemix::AsInBlock(manager.Deserialize(IdemixBytes(who, "identity")).value());
+      const IdentityPtr identity = manager.Deserialize(IdemixBytes(who, "identity")).value();
       for (const nlohmann::json& row : file.at("principals")) {
         ::common::MSPPrincipal principal;
         ASSERT_TRUE(principal.ParseFromString(IdemixBytes(row, "principal")));
@@ -115,18 +129,19 @@ TEST_F(IdemixTest, RequestsOfHonestSignersAreAccepted) {
 TEST_F(IdemixTest, ARefusedRequestNamesItsCause) {
   const std::map<std::string, std::string> causes = {
       {"identity: not the proof's pseudonym, other secret", "made for another pseudonym"},
-      {"identity: pseudonym (0, 1), signed for infinity", "made for another pseudonym"},
-      {"proof: t3 and its pseudonym at infinity, hashed as the library leaves it", "sum at infinity"},
+      {"identity: pseudonym (0, 1), signed for infinity", "not a point of the curve"},
+      {"role: certified 1, claimed 4", "its role 4 is none of"},
+      {"revocation: epoch 0 in epoch 1", "is of epoch 0, but its organisation is in epoch 1"},
+      {"revocation: by another key", "not signed by the organisation's revocation key"},
+      {"proof: nonce r, hashed as r", "not below the order"},
       {"proof: revocation_alg 1", "revocation algorithm 1 is unknown"},
       {"proof: no credential, so that only the pairing fails", "no credential that the issuer has signed"},
-      {"proof: of another issuer", "proof does not hold"},
-      {"identity: pseudonym of 62 bytes", "62 bytes; expected 64"},
+      {"proof: c altered", "proof does not hold"},
+      {"identity: pseudonym split 1 + 63", "have 1 and 63 bytes"},
       {"identity: role does not decode", "its role"},
       {"signature: cut short", "signature is malformed"},
       {"signature: of another message", "signature does not hold"}};
   for (const auto& [name, cause] : causes) EXPECT_THAT(RefusalOf(name), HasSubstr(cause)) << name;
-  const nlohmann::json& row = IdemixRow(Vectors(), "signature: t and pseudonym at infinity, hashed as (0, 1)");
-  EXPECT_FALSE(IdentityIn(row).value()->Verify(IdemixBytes(row, "message"), IdemixBytes(row, "signature")));
 }
 
 TEST_F(IdemixTest, AnAnonymousIdentityAnswersEveryReleasedMethod) {
@@ -139,7 +154,7 @@ TEST_F(IdemixTest, AnAnonymousIdentityAnswersEveryReleasedMethod) {
   // An X.509 MSP with the same id must not look for the certificate.
   ::common::MSPPrincipal admin;
   admin.set_principal(wire::FieldWriter().Bytes(1, "Org1MSP").Integer(2, ::common::MSPRole::ADMIN).Take());
-  const auto namesake = Msp::CreateIdemix("Org1MSP", IdemixKey(), MspVersion::kV1_4_3);
+  const auto namesake = Msp::CreateIdemix("Org1MSP", IdemixConfig(), MspVersion::kV1_4_3);
   EXPECT_FALSE(LoadFixturePeer("org1", "Org1MSP")
                    .msp->CheckPrincipal(*namesake->Deserialize(IdemixSigner().id_bytes()).value(), admin));
 }
@@ -160,18 +175,19 @@ TEST_F(IdemixChannelTest, NoKeyMakesAConfigurationInvalid) {
   const std::string member = SerializeIdentity("Org2MSP", IdemixSigner().id_bytes());
   const std::string unknown_type = IdemixDefinition("Org2MSP") + wire::FieldWriter().Integer(1, 2).Take();
   for (const std::string& definition :
-       {IdemixDefinition("Org2MSP", ""), IdemixDefinition("Org2MSP", IdemixKey("a key on BN254")), unknown_type}) {
+       {IdemixDefinition("Org2MSP", 0, ""), IdemixDefinition("Org2MSP", 0, IdemixConfig("no revocation key")),
+        IdemixDefinition("Org2MSP", 0, IdemixConfig("a key on BN254")), unknown_type}) {
     const IdentityPtr identity = Define(definition)->msp_manager().Deserialize(member).value();
     ASSERT_FALSE(identity->validation());
     EXPECT_THAT(identity->validation().error().message, HasSubstr("key fails its check"));
   }
 }
 
-TEST_F(IdemixChannelTest, AnMspIsSharedUntilItsKeyChanges) {
+TEST_F(IdemixChannelTest, AnMspIsSharedUntilItsDefinitionChanges) {
   const ChannelConfigPtr first = Define(IdemixDefinition("Org2MSP"));
   const Msp* const msp = first->msp_manager().Find("Org2MSP");
   EXPECT_EQ(Define(IdemixDefinition("Org2MSP"), {&first, 1})->msp_manager().Find("Org2MSP"), msp);
-  EXPECT_NE(Define(IdemixDefinition("Org2MSP", IdemixKey("other")), {&first, 1})->msp_manager().Find("Org2MSP"), msp);
+  EXPECT_NE(Define(IdemixDefinition("Org2MSP", 1), {&first, 1})->msp_manager().Find("Org2MSP"), msp);
 }
 
 TEST_F(IdemixChannelTest, GossipRefusesAReaderThatIsAnonymous) {

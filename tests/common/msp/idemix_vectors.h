@@ -2,6 +2,7 @@
 // GoogleTest, so the fuzz target and the benchmark use it too.
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 #include <string>
@@ -33,18 +34,22 @@ inline const nlohmann::json& IdemixRow(const nlohmann::json& rows, std::string_v
   throw std::runtime_error("no row is named " + std::string(name));
 }
 
-// Returns the IssuerPublicKey of a row of organisations.json.
-inline std::string IdemixKeyIn(const nlohmann::json& organization) {
+// Returns the IdemixMSPConfig of a row of organisations.json.
+inline std::string IdemixConfigIn(const nlohmann::json& organization) {
   const std::string config = IdemixBytes(organization, "msp_config");
-  return std::string(wire::ReadFlat(wire::ReadFlat(config).value().bytes[2]).value().bytes[2]);
+  return std::string(wire::ReadFlat(config).value().bytes[2]);
 }
-inline std::string IdemixKey(const std::string& organization = "main") {
-  return IdemixKeyIn(IdemixRow(ReadIdemixFile("organisations.json"), organization));
+inline std::string IdemixConfig(const std::string& organization = "main") {
+  return IdemixConfigIn(IdemixRow(ReadIdemixFile("organisations.json"), organization));
 }
 
-// Returns the MSPConfig of an organisation with this issuer's key.
-inline std::string IdemixDefinition(const std::string& msp_id, const std::string& key = IdemixKey()) {
-  return wire::FieldWriter().Integer(1, 1).Bytes(2, wire::FieldWriter().Bytes(1, msp_id).Bytes(2, key).Take()).Take();
+// Returns the MSPConfig of an organisation in this epoch, with the two keys of `config`.
+inline std::string IdemixDefinition(const std::string& msp_id, std::uint64_t epoch = 0,
+                                    const std::string& config = IdemixConfig()) {
+  const wire::FlatMessage keys = wire::ReadFlat(config).value();
+  const std::string own =
+      wire::FieldWriter().Bytes(1, msp_id).Bytes(2, keys.bytes[2]).Bytes(4, keys.bytes[4]).Integer(5, epoch).Take();
+  return wire::FieldWriter().Integer(1, 1).Bytes(2, own).Take();
 }
 
 // The member of steps.json, whose organisation is `main`.
@@ -54,20 +59,24 @@ class IdemixSigner {
 
   // Signs with the random numbers 1, which only a test may do.
   std::string Sign(base::ByteView message) const {
-    const auto point = [&](const char* name) { return idemix::G1At(IdemixBytes(steps_, name).substr(1)); };
+    const auto point = [&](const char* name) {
+      const std::string bytes = IdemixBytes(steps_, name);
+      return idemix::G1At(bytes.substr(1, pairing::kNumberBytes), bytes.substr(1 + pairing::kNumberBytes)).value();
+    };
+    const idemix::Claims claims = idemix::Claims::Read(id_bytes()).value();
     const std::string h = idemix::HashModuloR({"sign", idemix::HashedForm(point("h_sk") + point("h_rand")), "\x04",
-                                               idemix::Claims::Read(id_bytes()).value().pseudonym,
-                                               IdemixBytes(steps_, "issuer_hash"), message});
-    const std::string c = idemix::HashModuloR({h, idemix::HashedNonce({})});
+                                               claims.x, claims.y, IdemixBytes(steps_, "issuer_hash"), message});
+    const std::string nonce(pairing::kNumberBytes, '\0');
+    const std::string c = idemix::HashModuloR({h, nonce});
     return wire::FieldWriter()
         .Bytes(1, c)
         .Bytes(2, OnePlusProduct(c, IdemixBytes(steps_, "secret")))
         .Bytes(3, OnePlusProduct(c, IdemixBytes(steps_, "blinding")))
+        .Bytes(4, nonce)
         .Take();
   }
 
  private:
-  // The result is not reduced, because a response may have any length.
   static std::string OnePlusProduct(const std::string& a, const std::string& b) {
     std::vector<unsigned> columns(a.size() + b.size());
     for (std::size_t i = 0; i < a.size(); ++i) {
@@ -81,7 +90,7 @@ class IdemixSigner {
       carry += columns[i];
       result[i] = static_cast<char>(carry);
     }
-    return result;
+    return pairing::ToBytes(pairing::Scalar::Reduce(result).words());
   }
 
   const nlohmann::json steps_ = ReadIdemixFile("steps.json");

@@ -62,9 +62,9 @@ class AnonymousCaller {
   }
   std::string Borrower() const {
     const std::string other = msp::IdemixBytes(msp::ReadIdemixFile("signatures.json").front(), "identity");
-    const auto claims = msp::idemix::Claims::Read(msp::ParseSerializedIdentity(other).value().id_bytes).value();
-    return msp::SerializeIdentity("Org2MSP",
-                                  claims.EncodeAgain(msp::idemix::Claims::Read(signer_.id_bytes()).value().pseudonym));
+    auto claims = msp::idemix::Claims::Read(signer_.id_bytes()).value();
+    claims.proof = msp::idemix::Claims::Read(msp::ParseSerializedIdentity(other).value().id_bytes).value().proof;
+    return msp::SerializeIdentity("Org2MSP", claims.EncodeAgain());
   }
 
   std::string AnswerTo(const std::string& identity) {
@@ -113,7 +113,12 @@ class AnonymousCaller {
     }
     EXPECT_LT(FalseProofsBefore(Signed(Member())), 60);
     EXPECT_LT(FalseProofsBefore(SignedBy(world_.user)), 60);
+    // The peer has verified the member's proof by now, and must not rely on that in a later epoch.
+    MoveToNextEpoch();
+    EXPECT_THAT(AnswerTo(Member()), HasSubstr(refused));
   }
+
+  void MoveToNextEpoch() { world_.Configure({"Application", "Org2MSP"}, "MSP", msp::IdemixDefinition("Org2MSP", 1)); }
 
  private:
   std::unique_ptr<AnyCall> Start(base::Connection& connection, const base::Bytes& request) const {
@@ -158,6 +163,25 @@ TEST(AnonymousClient, ReadsBlocks) {
         .SerializeAsString();
   });
   caller.ExpectServiceForMembersOnly("BlockValidation", wire::FieldWriter().Integer(1, common::FORBIDDEN).Take());
+}
+
+TEST(AnonymousClient, LosesItsOpenStreamInTheNextEpoch) {
+  EventWorld world;
+  AnonymousCaller caller(world, "/protos.Deliver/Deliver", [&](const std::string& identity) {
+    return delivery::SeekPayload({.start = Oldest(), .stop = Forever()}, base::Bytes::Copy(identity),
+                                 world.peer.executor().WallNow(), world.connection->peer().local_certificate)
+        .SerializeAsString();
+  });
+  const AnyCall listener(*world.connection, "/protos.Deliver/Deliver", caller.Signed(caller.Member()));
+  world.Settle();
+  ASSERT_FALSE(listener.has_ended());
+  const std::size_t served = listener.answer().size();
+  caller.MoveToNextEpoch();
+  world.AddBlock();
+  world.Settle();
+  EXPECT_TRUE(listener.has_ended());
+  EXPECT_EQ(listener.answer().substr(served), wire::FieldWriter().Integer(1, common::FORBIDDEN).Take());
+  EXPECT_THAT(world.log.With("is of epoch 0"), ::testing::SizeIs(1));
 }
 
 TEST(AnonymousClient, Discovers) {

@@ -25,7 +25,7 @@ TEST(TransactionDecoder, AnIdemixMspHasItsOwnFieldNames) {
     const std::string path = change.at("path");
     if (path.starts_with("Application/Org2MSP/MSP/")) fields.push_back(path.substr(path.rfind('/') + 1));
   }
-  EXPECT_THAT(fields, ::testing::UnorderedElementsAre("type", "name", "ipk"));
+  EXPECT_THAT(fields, ::testing::UnorderedElementsAre("type", "name", "ipk", "revocation_pk"));
 }
 
 }  // namespace

@@ -14,12 +14,14 @@ struct Claims {
   // Decodes a SerializedIdemixIdentity, of any curve. kInvalid with the reason.
   static base::Result<Claims> Read(base::ByteView id_bytes);
 
-  // Returns "member", "admin", "client" or "peer". A credential certifies every other number as a member.
+  // Returns "member", "admin", "client" or "peer".
   const char* role_name() const;
-  // Returns the identity as Fabric writes it again, given the 64 bytes of its decoded pseudonym.
-  std::string EncodeAgain(base::ByteView coordinates) const;
+  // Returns the identity as Fabric writes it again.
+  std::string EncodeAgain() const;
 
-  std::string pseudonym;  // nym_x and nym_y, joined
+  // These are the coordinates of the pseudonym, which have equal lengths.
+  std::string x;
+  std::string y;
   std::string unit;       // the name of the OU
   std::int32_t role = 0;  // common.MSPRole.MSPRoleType
   std::string proof;

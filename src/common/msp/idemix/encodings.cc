@@ -1,9 +1,5 @@
 #include "msp/idemix/encodings.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-
 #include "crypto/hash.h"
 
 namespace grapevine::msp::idemix {
@@ -11,18 +7,9 @@ namespace {
 
 using pairing::Fp;
 using pairing::Fp2;
-using pairing::kNumberBytes;
 
-// Returns the first `count` fields of a point, joined.
-std::optional<std::string> JoinCoordinates(const std::optional<DecodedMessage>& point, std::uint32_t count) {
-  if (!point) return std::nullopt;
-  std::string joined;
-  for (std::uint32_t field = 1; field <= count; ++field) {
-    const base::ByteView coordinate = point->Bytes(field);
-    if (coordinate.size() != kNumberBytes) return std::nullopt;
-    joined += coordinate;
-  }
-  return joined;
+std::optional<Fp> ReadCoordinate(base::ByteView number) {
+  return number.size() == pairing::kNumberBytes ? Fp::Parse(number) : std::nullopt;
 }
 
 template <typename Field>
@@ -31,45 +18,43 @@ std::string CoordinateBytes(const pairing::Point<Field>& point) {
   return ToBytes(at.x) + ToBytes(at.y);
 }
 
-base::ByteView WithoutLeadingZeros(base::ByteView number) {
-  return number.substr(std::min(number.find_first_not_of('\0'), number.size()));
-}
-
 }  // namespace
 
-pairing::G1 G1At(base::ByteView coordinates) {
-  const auto x = Fp::Parse(coordinates.substr(0, kNumberBytes));
-  const auto y = Fp::Parse(coordinates.substr(kNumberBytes));
-  return x && y ? pairing::G1::At(*x, *y).value_or(pairing::G1()) : pairing::G1();
+std::optional<pairing::G1> G1At(base::ByteView x, base::ByteView y) {
+  const auto first = ReadCoordinate(x);
+  const auto second = ReadCoordinate(y);
+  return first && second ? pairing::G1::At(*first, *second) : std::nullopt;
 }
 
 std::optional<pairing::G1> ReadG1(const std::optional<DecodedMessage>& point) {
-  const auto joined = JoinCoordinates(point, 2);
-  if (!joined) return std::nullopt;
-  return G1At(*joined);
+  return point ? G1At(point->Bytes(1), point->Bytes(2)) : std::nullopt;
 }
 
-// Unlike those of G1, these coordinates are reduced.
 std::optional<pairing::G2> ReadG2(const std::optional<DecodedMessage>& point) {
-  const auto joined = JoinCoordinates(point, 4);
-  if (!joined) return std::nullopt;
-  const auto part = [&](std::size_t i) { return Fp::Reduce(joined->substr(i * kNumberBytes, kNumberBytes)); };
-  return pairing::G2::At(Fp2{part(0), part(1)}, Fp2{part(2), part(3)}).value_or(pairing::G2());
+  if (!point) return std::nullopt;
+  const auto xa = ReadCoordinate(point->Bytes(1));
+  const auto xb = ReadCoordinate(point->Bytes(2));
+  const auto ya = ReadCoordinate(point->Bytes(3));
+  const auto yb = ReadCoordinate(point->Bytes(4));
+  if (!xa || !xb || !ya || !yb) return std::nullopt;
+  const auto on_twist = pairing::G2::At(Fp2{*xa, *xb}, Fp2{*ya, *yb});
+  if (!on_twist) return std::nullopt;
+  // Every usual proof has the generator as its epoch's key, which saves the expensive test.
+  const bool is_generator = (*on_twist - pairing::G2::Generator()).is_infinity();
+  return is_generator || on_twist->IsInSubgroup() ? on_twist : std::nullopt;
+}
+
+std::optional<pairing::Scalar> ReadScalar(base::ByteView number) {
+  if (number.size() != pairing::kNumberBytes) return std::nullopt;
+  const auto scalar = pairing::Scalar::Reduce(number);
+  return pairing::ToBytes(scalar.words()) == number ? std::optional(scalar) : std::nullopt;
 }
 
 std::string HashedForm(const pairing::G1& point) { return '\x04' + CoordinateBytes(point); }
 std::string HashedForm(const pairing::G2& point) { return CoordinateBytes(point); }
 
-// A nonce is reduced, except that r itself stays r.
-std::string HashedNonce(base::ByteView nonce) {
-  const bool is_r = IsSameNumber(nonce, pairing::ToBytes(pairing::kR));
-  return pairing::ToBytes(is_r ? pairing::kR : pairing::Scalar::Reduce(nonce).words());
-}
-
 std::string HashModuloR(std::initializer_list<base::ByteView> parts) {
   return pairing::ToBytes(pairing::Scalar::Reduce(crypto::Sha256(parts).view()).words());
 }
-
-bool IsSameNumber(base::ByteView a, base::ByteView b) { return WithoutLeadingZeros(a) == WithoutLeadingZeros(b); }
 
 }  // namespace grapevine::msp::idemix

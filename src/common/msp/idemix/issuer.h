@@ -21,6 +21,8 @@ struct Issuer {
   std::array<pairing::G1, 4> h_attributes;  // H0 to H3
   pairing::MillerLines w;                   // W
   std::string hash;                         // K
+  // This says why only releases before Fabric 3.1.6 load the key. It is empty if all do.
+  std::string flaw;
 };
 
 }  // namespace grapevine::msp::idemix

@@ -1,22 +1,23 @@
 #include "msp/idemix/member.h"
 
 #include <utility>
-#include <vector>
 
 #include "msp/idemix/claims.h"
 #include "msp/idemix/encodings.h"
+#include "msp/idemix/verifier.h"
 #include "msp/serialized_identity.h"
 
 namespace grapevine::msp::idemix {
 namespace {
 
-Verdict WithoutIssuer(const Organization& organization) {
-  return {Verdict::Kind::kUndecided, "the Idemix issuer's key fails its check: " + organization.issuer.error().message};
+base::Result<void> WithoutIssuer(const Organization& organization) {
+  return base::Fail(base::ErrorCode::kDenied, "the organisation's Idemix key fails its check: {}",
+                    organization.issuer.error().message);
 }
 
 }  // namespace
 
-Verdict Member::CheckSignature(std::array<base::ByteView, 2> message, base::ByteView signature) const {
+base::Result<void> Member::CheckSignature(std::array<base::ByteView, 2> message, base::ByteView signature) const {
   if (!organization->issuer) return WithoutIssuer(*organization);
   return VerifySignature(*organization->issuer, pseudonym, message, signature);
 }
@@ -25,28 +26,23 @@ base::Result<IdentityPtr> DeserializeMember(const std::string& msp_id, std::shar
                                             base::ByteView id_bytes) {
   GRAPEVINE_ASSIGN(const auto& claims, Claims::Read(id_bytes));
   Member member{.organization = std::move(organization), .role = claims.role, .role_name = claims.role_name()};
-  const base::Result<Issuer>& issuer = member.organization->issuer;
-  std::string coordinates;
-  if (issuer) {
-    GRAPEVINE_ASSIGN(const auto& pseudonym, ReadPseudonym(claims.pseudonym));
-    coordinates = HashedForm(pseudonym).substr(1);
-    member.pseudonym = pseudonym;
-    member.digest = crypto::Sha256(SerializeIdentity(msp_id, claims.EncodeAgain(coordinates)));
-    member.proof = VerifyProof(*issuer, claims, pseudonym);
-  } else {
-    member.proof = WithoutIssuer(*member.organization);
+  const Organization& own = *member.organization;
+  std::string identifier;
+  if (own.issuer) {
+    const auto pseudonym = G1At(claims.x, claims.y);
+    if (!pseudonym) {
+      return base::Fail(base::ErrorCode::kInvalid,
+                        "its pseudonym is not a point of the curve, with coordinates of 32 bytes");
+    }
+    member.pseudonym = *pseudonym;
+    member.digest = crypto::Sha256(SerializeIdentity(msp_id, claims.EncodeAgain()));
+    identifier = base::ToHex(claims.x + claims.y);
   }
-  base::Result<void> validation = member.proof.InRequest();
+  base::Result<void> validation =
+      own.issuer ? VerifyProof(*own.issuer, own.revocation.get(), claims, member.pseudonym) : WithoutIssuer(own);
   return std::make_shared<const Identity>(msp_id, std::make_shared<const Member>(std::move(member)),
-                                          base::ToHex(coordinates), OrganizationalUnit{claims.unit, {}},
+                                          std::move(identifier), OrganizationalUnit{claims.unit, {}},
                                           std::move(validation));
-}
-
-IdentityPtr AsInBlock(IdentityPtr identity) {
-  if (identity == nullptr || !identity->is_anonymous() || identity->validation()) return identity;
-  if (identity->idemix()->proof.is_refused_by_fabric()) return identity;
-  return std::make_shared<const Identity>(identity->msp_id(), identity->idemix(), identity->identifier(),
-                                          identity->organizational_units().front(), base::Result<void>());
 }
 
 bool IsOfIdemixMsp(const MspManager& manager, base::ByteView serialized) {

@@ -1,8 +1,4 @@
-// What stands behind an Idemix MSP and its identities (docs/protocol/idemix.md). All of it is immutable, so any thread
-// may use it.
-//
-// An Identity answers as a request needs it: it refuses what is borrowed or undecided. Only the validation of blocks
-// must be as lax as Fabric, and reads the verdicts here.
+// What stands behind an Idemix MSP and its identities (docs/protocol/idemix.md). Any thread may use all of it.
 #pragma once
 
 #include <array>
@@ -15,20 +11,24 @@
 #include "base/result.h"
 #include "crypto/hash.h"
 #include "msp/idemix/issuer.h"
-#include "msp/idemix/verifier.h"
+#include "msp/idemix/revocation.h"
 #include "msp/identity.h"
 #include "msp/msp_manager.h"
 
 namespace grapevine::msp::idemix {
 
 struct Organization {
-  // If the key has failed its check, it is probably of a newer scheme, and all verdicts are undecided.
+  // If a key has failed its check, it is probably of another curve or scheme. No member is valid then, although Fabric
+  // may accept it (docs/protocol/idemix.md#undecided-verdicts).
   base::Result<Issuer> issuer;
+  // This is null if the definition is one that only releases without revocation load.
+  std::unique_ptr<const Revocation> revocation{};
+  crypto::Digest digest{};  // It covers the whole definition.
 };
 
 struct Member {
   // The message is the concatenation of both parts.
-  Verdict CheckSignature(std::array<base::ByteView, 2> message, base::ByteView signature) const;
+  base::Result<void> CheckSignature(std::array<base::ByteView, 2> message, base::ByteView signature) const;
 
   std::shared_ptr<const Organization> organization;
   pairing::G1 pseudonym{};
@@ -36,15 +36,11 @@ struct Member {
   const char* role_name = "";
   // This is the SHA-256 of the serialised identity as Fabric writes it again. It is unknown without an issuer.
   std::optional<crypto::Digest> digest{};
-  Verdict proof{};
 };
 
 // Decodes a SerializedIdemixIdentity and verifies its proof. It fails, with kInvalid, only if it does not decode.
 base::Result<IdentityPtr> DeserializeMember(const std::string& msp_id, std::shared_ptr<const Organization> organization,
                                             base::ByteView id_bytes);
-
-// Returns an identity that is valid unless Fabric certainly refuses its proof. Others are returned as they are.
-IdentityPtr AsInBlock(IdentityPtr identity);
 
 // Returns whether a msp.SerializedIdentity names one of the manager's Idemix MSPs.
 bool IsOfIdemixMsp(const MspManager& manager, base::ByteView serialized);

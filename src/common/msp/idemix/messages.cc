@@ -10,17 +10,20 @@ namespace {
 
 // A message's shape has one of these for each field, from number 1 on.
 struct FieldShape {
-  enum class Kind : std::uint8_t { kBytes, kText, kNumber, kMessage };
+  enum class Kind : std::uint8_t { kBytes, kText, kNumber, kLongNumber, kMessage };
 
   Kind kind = Kind::kBytes;
   bool is_repeated = false;
   std::span<const FieldShape> fields{};  // for kMessage
+
+  bool is_number() const { return kind == Kind::kNumber || kind == Kind::kLongNumber; }
 };
 using Shape = std::span<const FieldShape>;
 
 constexpr FieldShape kBytesField;
 constexpr FieldShape kTextField{.kind = FieldShape::Kind::kText};
 constexpr FieldShape kNumberField{.kind = FieldShape::Kind::kNumber};
+constexpr FieldShape kLongNumberField{.kind = FieldShape::Kind::kLongNumber};
 constexpr FieldShape Nested(Shape fields) { return {.kind = FieldShape::Kind::kMessage, .fields = fields}; }
 constexpr FieldShape Repeated(FieldShape element) { return {element.kind, true, element.fields}; }
 
@@ -59,12 +62,12 @@ constexpr FieldShape kProofShape[] = {
     kBytesField,                  // 13 proof_s_r_nym
     kG2Field,                     // 14 revocation_epoch_pk
     kBytesField,                  // 15 revocation_pk_sig
-    kNumberField,                 // 16 epoch
+    kLongNumberField,             // 16 epoch
     Nested(kNonRevocationShape),  // 17 non_revocation_proof
     Nested(kAuditShape),          // 18 eid_nym
     Nested(kAuditShape),          // 19 rh_nym
 };
-constexpr FieldShape kIdentityShape[] = {kBytesField, kBytesField, kBytesField, kBytesField, kBytesField};
+constexpr FieldShape kIdentityShape[] = {kBytesField, kBytesField, kBytesField, kBytesField, kBytesField, kTextField};
 constexpr FieldShape kUnitShape[] = {kTextField, kTextField, kBytesField};
 constexpr FieldShape kRoleShape[] = {kTextField, kNumberField};
 constexpr FieldShape kSignatureShape[] = {kBytesField, kBytesField, kBytesField, kBytesField};
@@ -110,8 +113,9 @@ class CollectedField {
       merged_->append(field.bytes);
       return HasWholeFields(field.bytes);
     }
-    written_.Clear();  // The last occurrence wins. Numbers are cut to 32 bits.
-    written_.Integer(field.number, static_cast<std::uint64_t>(static_cast<std::int32_t>(field.integer)));
+    written_.Clear();  // The last occurrence wins.
+    const auto cut = static_cast<std::uint64_t>(static_cast<std::int32_t>(field.integer));
+    written_.Integer(field.number, shape.kind == FieldShape::Kind::kLongNumber ? field.integer : cut);
     written_.Bytes(field.number, field.bytes);
     return true;
   }
@@ -139,9 +143,8 @@ std::optional<std::string> EncodeAgain(Shape shape, base::ByteView encoded) {
   while (reader.Next()) {
     const wire::Field& field = reader.field();
     const std::size_t index = field.number - 1;
-    const bool is_known =
-        index < shape.size() && (shape[index].kind == FieldShape::Kind::kNumber ? field.type == wire::WireType::kVarint
-                                                                                : field.type == wire::WireType::kBytes);
+    const bool is_known = index < shape.size() &&
+                          field.type == (shape[index].is_number() ? wire::WireType::kVarint : wire::WireType::kBytes);
     if (!is_known) {
       AppendUnknown(field, unknown);
     } else if (!known[index].Add(shape[index], field)) {
@@ -180,9 +183,9 @@ base::ByteView DecodedMessage::Bytes(std::uint32_t field) const {
   return found.empty() ? base::ByteView() : found.front();
 }
 
-std::int32_t DecodedMessage::Number(std::uint32_t field) const {
+std::int64_t DecodedMessage::Number(std::uint32_t field) const {
   for (wire::FieldReader reader(encoded_); reader.Next();) {
-    if (reader.field().IsVarint(field)) return static_cast<std::int32_t>(reader.field().integer);
+    if (reader.field().IsVarint(field)) return static_cast<std::int64_t>(reader.field().integer);
   }
   return 0;
 }

@@ -35,7 +35,7 @@ class DecodedMessage {
   DecodedMessage Without(std::uint32_t field) const;
 
   base::ByteView Bytes(std::uint32_t field) const;
-  std::int32_t Number(std::uint32_t field) const;
+  std::int64_t Number(std::uint32_t field) const;
   // Returns nothing if the field is absent, which differs from an empty message.
   std::optional<DecodedMessage> Message(std::uint32_t field) const;
   // These return the first `limit` elements of a repeated field.

@@ -1,7 +1,10 @@
 // The symbols and the numbered conditions are those of docs/protocol/idemix.md#the-proof.
 #include "msp/idemix/verifier.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <initializer_list>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -18,7 +21,7 @@ using pairing::Scalar;
 struct ProofField {
   static constexpr std::uint32_t kAPrime = 1, kABar = 2, kBPrime = 3, kC = 4, kSK = 5, kSE = 6, kSR2 = 7, kSR3 = 8;
   static constexpr std::uint32_t kSS = 9, kHidden = 10, kNonce = 11, kPseudonym = 12, kSN = 13, kEpochKey = 14;
-  static constexpr std::uint32_t kNonRevocation = 17;
+  static constexpr std::uint32_t kEpochSignature = 15, kEpoch = 16, kNonRevocation = 17;
 };
 struct SignatureField {
   static constexpr std::uint32_t kC = 1, kSK = 2, kSN = 3, kNonce = 4;
@@ -28,34 +31,30 @@ struct SignatureField {
 constexpr base::ByteView kDisclosure{"\1\1\0\0", 4};
 constexpr std::size_t kHiddenAttributes = 2;
 
+constexpr char kNotScalars[] = "one of its numbers does not have 32 bytes, or is not below the order of the curve";
+
+bool HasScalars(const DecodedMessage& message, std::initializer_list<std::uint32_t> fields) {
+  return std::ranges::all_of(fields, [&](std::uint32_t field) { return ReadScalar(message.Bytes(field)).has_value(); });
+}
+
 // A proof of knowledge: the verifier computes the prover's commitments t from the responses and the challenge c, and
 // their hash must give c again.
 class Challenge {
  public:
-  // `name` is for the reasons. All arguments are borrowed.
+  // `name` is for the reason. All arguments are borrowed.
   Challenge(const char* name, base::ByteView c, base::ByteView nonce) : name_(name), c_(c), nonce_(nonce) {}
 
   // Computes the next t, which is the sum of the responses' terms and of c times `challenged`.
   void AddCommitment(std::vector<G1::Term> responses, const G1& challenged) {
     responses.push_back({Scalar::Reduce(c_), challenged});
-    const G1 t = G1::Sum(responses);
-    commitments_ += HashedForm(t);
-    // Fabric hashes a leftover of its arithmetic for a t at infinity. If that depends on c, no c can fit.
-    if (t.is_infinity()) (challenged.is_infinity() ? is_undecided_ : is_impossible_) = true;
+    commitments_ += HashedForm(G1::Sum(responses));
   }
 
   // Checks that c = H(H("sign", commitments, statement, message), nonce).
-  Verdict Check(base::ByteView statement, std::array<base::ByteView, 2> message = {}) const {
-    const bool is_reduced = IsSameNumber(c_, pairing::ToBytes(Scalar::Reduce(c_).words()));
-    if (is_reduced && !is_impossible_) {
-      if (is_undecided_) {
-        return {Verdict::Kind::kUndecided,
-                fmt::format("the Idemix {} has a sum at infinity, which no signer makes by accident", name_)};
-      }
-      const std::string h = HashModuloR({"sign", commitments_, statement, message[0], message[1]});
-      if (IsSameNumber(c_, HashModuloR({h, HashedNonce(nonce_)}))) return {Verdict::Kind::kValid};
-    }
-    return {Verdict::Kind::kFalse, fmt::format("the Idemix {} does not hold under the issuer's key", name_)};
+  base::Result<void> Check(base::ByteView statement, std::array<base::ByteView, 2> message = {}) const {
+    const std::string h = HashModuloR({"sign", commitments_, statement, message[0], message[1]});
+    if (c_ == HashModuloR({h, nonce_})) return {};
+    return base::Fail(base::ErrorCode::kDenied, "the Idemix {} does not hold under the issuer's key", name_);
   }
 
  private:
@@ -63,8 +62,6 @@ class Challenge {
   base::ByteView c_;
   base::ByteView nonce_;
   std::string commitments_;
-  bool is_undecided_ = false;
-  bool is_impossible_ = false;
 };
 
 struct Proof {
@@ -73,9 +70,10 @@ struct Proof {
   G1 a_bar;
   G1 b_prime;
   G1 pseudonym;  // N'
+  DecodedMessage epoch_key;
 };
 
-// Checks the conditions 1 to 4.
+// Checks the conditions 1 and 2.
 base::Result<Proof> ReadProof(base::ByteView encoded) {
   constexpr auto kInvalid = base::ErrorCode::kInvalid;
   GRAPEVINE_ASSIGN(auto&& message, DecodedMessage::Decode(MessageType::kProof, encoded));
@@ -83,19 +81,25 @@ base::Result<Proof> ReadProof(base::ByteView encoded) {
   const auto a_bar = ReadG1(message.Message(ProofField::kABar));
   const auto b_prime = ReadG1(message.Message(ProofField::kBPrime));
   const auto pseudonym = ReadG1(message.Message(ProofField::kPseudonym));
-  if (!a_prime || !a_bar || !b_prime || !pseudonym || !ReadG2(message.Message(ProofField::kEpochKey))) {
-    return base::Fail(kInvalid, "one of its points is missing, or has a coordinate that is not 32 bytes long");
+  auto epoch_key = message.Message(ProofField::kEpochKey);
+  if (!a_prime || !a_bar || !b_prime || !pseudonym || !epoch_key || !ReadG2(epoch_key)) {
+    return base::Fail(kInvalid, "one of its points is missing, or is not in its group, with coordinates of 32 bytes");
   }
-  if (message.Elements(ProofField::kHidden, kHiddenAttributes + 1).size() != kHiddenAttributes) {
+  const auto hidden = message.Elements(ProofField::kHidden, kHiddenAttributes + 1);
+  if (hidden.size() != kHiddenAttributes) {
     return base::Fail(kInvalid, "it does not hide exactly {} attributes", kHiddenAttributes);
+  }
+  if (!ReadScalar(hidden[0]) || !ReadScalar(hidden[1]) ||
+      !HasScalars(message, {ProofField::kC, ProofField::kSK, ProofField::kSE, ProofField::kSR2, ProofField::kSR3,
+                            ProofField::kSS, ProofField::kSN, ProofField::kNonce})) {
+    return base::Fail(kInvalid, "{}", kNotScalars);
   }
   const auto non_revocation = message.Message(ProofField::kNonRevocation);
   if (!non_revocation) return base::Fail(kInvalid, "it has no proof of non-revocation");
-  if (const std::int32_t algorithm = non_revocation->Number(1); algorithm != 0) {
+  if (const std::int64_t algorithm = non_revocation->Number(1); algorithm != 0) {
     return base::Fail(kInvalid, "its revocation algorithm {} is unknown; expected 0, which is none", algorithm);
   }
-  if (a_prime->is_infinity()) return base::Fail(kInvalid, "its point A' is infinity, or is off the curve");
-  return Proof{std::move(message), *a_prime, *a_bar, *b_prime, *pseudonym};
+  return Proof{std::move(message), *a_prime, *a_bar, *b_prime, *pseudonym, std::move(*epoch_key)};
 }
 
 // Checks condition 5, e(W, A') = e(g2, A-bar), as e(W, A') e(g2, -A-bar) = 1.
@@ -108,13 +112,13 @@ bool IsSignedByIssuer(const Issuer& issuer, const Proof& proof) {
 // Returns D = g1 + a0 H0 + a1 H1. A credential has one bit for each role.
 G1 DisclosedPoint(const Issuer& issuer, const Claims& claims) {
   const Scalar a0 = Scalar::Reduce(HashModuloR({claims.unit}));
-  const Scalar a1(claims.role >= 1 && claims.role <= 3 ? 1U << claims.role : 1U);
+  const Scalar a1(1U << claims.role);
   const G1::Term terms[] = {{a0, issuer.h_attributes[0]}, {a1, issuer.h_attributes[1]}};
   return G1::Generator() + G1::Sum(terms);
 }
 
 // Checks condition 6.
-Verdict CheckKnowledge(const Issuer& issuer, const Claims& claims, const Proof& proof) {
+base::Result<void> CheckKnowledge(const Issuer& issuer, const Claims& claims, const Proof& proof) {
   const DecodedMessage& message = proof.message;
   const auto s = [&](std::uint32_t field) { return Scalar::Reduce(message.Bytes(field)); };
   const auto hidden = message.Elements(ProofField::kHidden, kHiddenAttributes);
@@ -139,38 +143,31 @@ Verdict CheckKnowledge(const Issuer& issuer, const Claims& claims, const Proof& 
 
 }  // namespace
 
-base::Result<void> Verdict::InRequest() const {
-  if (kind == Kind::kValid) return {};
-  return base::Fail(kind == Kind::kMalformed ? base::ErrorCode::kInvalid : base::ErrorCode::kDenied, "{}", reason);
-}
-
-base::Result<G1> ReadPseudonym(base::ByteView joined) {
-  constexpr std::size_t kBytes = 2 * pairing::kNumberBytes;
-  if (joined.size() == kBytes) return G1At(joined);
-  // Fabric 3.1.5 takes the prefix 04 of an uncompressed point for the missing byte. Fabric 2.5 refuses this length.
-  if (joined.size() == kBytes - 1) return G1At('\x04' + std::string(joined));
-  return base::Fail(base::ErrorCode::kInvalid, "its pseudonym has {} bytes; expected {}", joined.size(), kBytes);
-}
-
-Verdict VerifyProof(const Issuer& issuer, const Claims& claims, const G1& pseudonym) {
+// The cheap conditions come first.
+base::Result<void> VerifyProof(const Issuer& issuer, const Revocation* revocation, const Claims& claims,
+                               const G1& pseudonym) {
   const auto proof = ReadProof(claims.proof);
-  if (!proof) return {Verdict::Kind::kMalformed, "the Idemix proof is malformed: " + proof.error().message};
-  Verdict knowledge = CheckKnowledge(issuer, claims, *proof);  // It costs less than the pairings.
-  if (knowledge.is_refused_by_fabric()) return knowledge;
-  if (!IsSignedByIssuer(issuer, *proof)) {
-    return {Verdict::Kind::kFalse, "the Idemix proof shows no credential that the issuer has signed"};
+  if (!proof) return base::Wrap(proof.error(), "the Idemix proof is malformed");
+  if (!(proof->pseudonym - pseudonym).is_infinity()) {
+    return base::Fail(base::ErrorCode::kInvalid, "the Idemix proof was made for another pseudonym");
   }
-  if (knowledge.kind == Verdict::Kind::kValid && !(proof->pseudonym - pseudonym).is_infinity()) {
-    return {Verdict::Kind::kBorrowed, "the Idemix proof was made for another pseudonym"};
+  if (revocation != nullptr) {
+    GRAPEVINE_TRY(revocation->Check({.epoch = proof->message.Number(ProofField::kEpoch),
+                                     .epoch_key = proof->epoch_key.encoded(),
+                                     .signature = proof->message.Bytes(ProofField::kEpochSignature)}));
   }
-  return knowledge;
+  GRAPEVINE_TRY(CheckKnowledge(issuer, claims, *proof));
+  if (IsSignedByIssuer(issuer, *proof)) return {};
+  return base::Fail(base::ErrorCode::kDenied, "the Idemix proof shows no credential that the issuer has signed");
 }
 
-Verdict VerifySignature(const Issuer& issuer, const G1& pseudonym, std::array<base::ByteView, 2> message,
-                        base::ByteView signature) {
-  if (signature.empty()) return {Verdict::Kind::kMalformed, "the Idemix signature is empty"};
+base::Result<void> VerifySignature(const Issuer& issuer, const G1& pseudonym, std::array<base::ByteView, 2> message,
+                                   base::ByteView signature) {
   const auto fields = DecodedMessage::Decode(MessageType::kSignature, signature);
-  if (!fields) return {Verdict::Kind::kMalformed, "the Idemix signature is malformed: " + fields.error().message};
+  if (!fields) return base::Wrap(fields.error(), "the Idemix signature is malformed");
+  if (!HasScalars(*fields, {SignatureField::kC, SignatureField::kSK, SignatureField::kSN, SignatureField::kNonce})) {
+    return base::Fail(base::ErrorCode::kInvalid, "the Idemix signature is malformed: {}", kNotScalars);
+  }
   const auto s = [&](std::uint32_t field) { return Scalar::Reduce(fields->Bytes(field)); };
   Challenge challenge("signature", fields->Bytes(SignatureField::kC), fields->Bytes(SignatureField::kNonce));
   // t = sK Hs + sN Hr - c N
