@@ -39,6 +39,12 @@ jobs:
             command: |
               scripts/demo.sh --help
               tests/dev/newest_tools_test.sh build/demo/src/grapevine
+          - name: newest-fabric-releases
+            command: |
+              apt-get install -y -q --no-install-recommends jq openssl
+              micromamba create --yes --quiet --prefix /opt/couchdb --override-channels --channel conda-forge couchdb
+              scripts/demo.sh --help
+              COUCHDB=/opt/couchdb/lib/couchdb tests/interop/newest_releases.sh build/demo/src/grapevine
     runs-on: ubuntu-24.04
     container:
       image: debian:12

@@ -10,3 +10,7 @@ if(TARGET grapevine_client)
   add_executable(compute_update_test EXCLUDE_FROM_ALL compute_update_test.cc)
   target_link_libraries(compute_update_test PRIVATE grapevine_client grapevine_test_support)
 endif()
+if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
+  add_test(NAME fabric-releases COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/releases_test.sh)
+  set_tests_properties(fabric-releases PROPERTIES LABELS static)
+endif()

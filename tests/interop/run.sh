@@ -23,6 +23,7 @@
 #               and gossip_alone, alone, which needs the target gossip_member
 #               and migration, alone, which needs Go and Fabric 2.5 or later
 #               and couchdb, alone, which needs Fabric 2.5 or later, and the folder of a CouchDB release in COUCHDB
+#               and release, alone, which needs Go and Fabric 2.5 or later, and looks for what that release has changed
 #   --soak      instead: load and faults for that many minutes; soak.sh adds slow lines and keeps the plots
 #   --keep      keep logs and ledgers of a run that passed, too
 #   BLOCKS      environment: blocks of 1 kB that a latecomer finds (300; time limits grow with it)
@@ -108,7 +109,7 @@ echo
 echo "| item | what | result | evidence |"
 echo "|---|---|---|---|"
 case $CASES in
-  soak | upgrade | migration | consortium | deploy | mixed | couchdb) ;; # These start a network of their own.
+  soak | upgrade | migration | consortium | deploy | mixed | couchdb | release) ;; # These start a network of their own.
   *) fresh_network || exit 1 ;;
 esac
 for name in $CASES; do

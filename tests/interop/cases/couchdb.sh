@@ -40,17 +40,18 @@ start_couchdb() {
   until_true 120 couch_is_up "$1" > /dev/null || { tail -n 3 "$LOGS/couchdb.$1.log"; return 1; }
 }
 
-# A new network stops all recorded processes, so the peers get their CouchDB afterwards, and rebuild their state in it.
+# A new network stops all recorded processes, so a peer gets its CouchDB afterwards, and rebuilds its state in it.
+move_to_couchdb() {
+  local prefix=CORE_LEDGER_STATE_COUCHDBCONFIG
+  stop_one "$1"
+  CORE_PEER_FILESYSTEMPATH=$DATA/$1 as_admin "$1" node rebuild-dbs 2>> "$LOGS/cli.log" || return
+  set_up "$1" CORE_LEDGER_STATE_STATEDATABASE=CouchDB "${prefix}_COUCHDBADDRESS=$(couch_address "$1")" \
+    ${prefix}_USERNAME=admin ${prefix}_PASSWORD=test CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=1s
+  start_couchdb "$1" && start "$1"
+}
+
 couch_network() {
-  local name prefix=CORE_LEDGER_STATE_COUCHDBCONFIG
-  fresh_network || return
-  for name in $COUCH_CONTROL $COUCH_PEER; do
-    stop_one "$name"
-    CORE_PEER_FILESYSTEMPATH=$DATA/$name as_admin "$name" node rebuild-dbs 2>> "$LOGS/cli.log" || return
-    set_up "$name" CORE_LEDGER_STATE_STATEDATABASE=CouchDB "${prefix}_COUCHDBADDRESS=$(couch_address "$name")" \
-      ${prefix}_USERNAME=admin ${prefix}_PASSWORD=test CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=1s
-    start_couchdb "$name" && start "$name" || return
-  done
+  fresh_network && move_to_couchdb $COUCH_CONTROL && move_to_couchdb $COUCH_PEER || return
   jq '. + ([{name: "own1", policy: "OR(\"Org1MSP.member\")"}, {name: "own2", policy: "OR(\"Org2MSP.member\")"}] +
     ([{name: "shared"}, {name: "brief", blockToLive: 4}] | map(. + {policy: "OR(\"Org1MSP.member\",\"Org2MSP.member\")",
     requiredPeerCount: 1, maxPeerCount: 1})))' "$INTEROP/network/collections/collections.json" > "$WORK/collections.json"
