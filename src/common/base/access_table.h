@@ -1,5 +1,5 @@
 // Says who may use each gRPC method and HTTP route, and how large its request may be (docs/reference/access.md).
-// Constant data and pure functions; any thread.
+// It also lists the ACLs of a channel. Constant data and pure functions; any thread.
 //
 // A gRPC server that names its listener (rpc::ServerOptions) serves only that listener's rows, with their limits, and
 // only if its socket and its TLS can keep to the row's audience. The HTTP servers look up each request's row.
@@ -83,7 +83,7 @@ inline constexpr auto kRules = std::to_array<AccessRule>({
      "`peer/Propose`; system chaincodes have their own rules"},
     {kPeer, methods::kEvaluate, kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
     {kPeer, methods::kEndorse, kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
-    {kPeer, methods::kSubmit, kAnyone, kMessageLimit, "the orderer checks the envelope"},
+    {kPeer, methods::kSubmit, kChannelPolicy, kMessageLimit, "`gateway/Submit`; the orderer checks expiry"},
     {kPeer, methods::kCommitStatus, kChannelPolicy, kSignedQuestionBytes, "`gateway/CommitStatus`"},
     {kPeer, methods::kChaincodeEvents, kChannelPolicy, kSignedQuestionBytes, "`gateway/ChaincodeEvents`"},
     {kPeer, methods::kDeliver, kChannelPolicy, kQueryBytes, "`event/Block`"},
@@ -171,6 +171,47 @@ consteval const char* ServedTo(Audience audience, const char* method) {
   }
   if (!has_row) std::abort();
   return method;
+}
+
+struct AclResource {
+  std::string_view name;
+  std::string_view default_policy;  // in /Channel/Application
+};
+
+// These are the resources whose policy a channel's ACLs can set. Of those of lscc, Grapevine serves only
+// GetInstantiatedChaincodes; Fabric 2.5 reads the others. Whatever the peer's own MSP decides has no ACL.
+inline constexpr auto kAclResources = std::to_array<AclResource>({
+    {"_lifecycle/CheckCommitReadiness", "Writers"},
+    {"_lifecycle/CommitChaincodeDefinition", "Writers"},
+    {"_lifecycle/QueryChaincodeDefinition", "Writers"},
+    {"_lifecycle/QueryChaincodeDefinitions", "Writers"},
+    {"cscc/GetChannelConfig", "Readers"},
+    {"cscc/GetConfigBlock", "Readers"},
+    {"event/Block", "Readers"},
+    {"event/FilteredBlock", "Readers"},
+    {"gateway/ChaincodeEvents", "Readers"},
+    {"gateway/CommitStatus", "Readers"},
+    {"gateway/Submit", "Writers"},
+    {"lscc/ChaincodeExists", "Readers"},
+    {"lscc/GetChaincodeData", "Readers"},
+    {"lscc/GetCollectionsConfig", "Readers"},
+    {"lscc/GetDeploymentSpec", "Readers"},
+    {"lscc/GetInstantiatedChaincodes", "Readers"},
+    {"peer/ChaincodeToChaincode", "Writers"},
+    {"peer/Propose", "Writers"},
+    {"qscc/GetBlockByHash", "Readers"},
+    {"qscc/GetBlockByNumber", "Readers"},
+    {"qscc/GetBlockByTxID", "Readers"},
+    {"qscc/GetChainInfo", "Readers"},
+    {"qscc/GetTransactionByID", "Readers"},
+});
+
+// Returns null if no peer reads an ACL of this name.
+inline const AclResource* FindAclResource(std::string_view name) {
+  for (const AclResource& resource : kAclResources) {
+    if (resource.name == name) return &resource;
+  }
+  return nullptr;
 }
 
 }  // namespace grapevine::base

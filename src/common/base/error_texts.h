@@ -35,6 +35,10 @@ inline constexpr char kUnknownMethod[] = "unknown method";
 inline constexpr char kUnknownService[] = "unknown service";
 inline constexpr char kAnswerIsNotText[] = "contains invalid UTF-8";
 
+// Fabric's orderers write these. Grapevine's relay also begins a refusal for capacity with the first one.
+inline constexpr char kTooMany[] = "too many ";
+inline constexpr char kRequestPoolIsFull[] = "failed to submit request: acquiring semaphore for request";
+
 // Only Grapevine's peers write these, and endorsement::kRefusedQuery.
 inline constexpr char kStateIsBehind[] = "the world state is not up to date";
 inline constexpr char kCollectionLacksValue[] = "this peer lacks a value of collection";

@@ -1,5 +1,6 @@
 #include "endorsement/access.h"
 
+#include "base/access_table.h"
 #include "msp/msp_principal.pb.h"
 #include "msp/serialized_identity.h"
 #include "validation/known_identities.h"
@@ -29,16 +30,19 @@ Result<msp::IdentityPtr> FindSigner(const msp::ChannelConfig& config, const std:
 
 }  // namespace
 
-std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy) {
+std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resource) {
   const std::string application = "/Channel/Application/";
   const auto acl = config.acls().find(resource);
-  if (acl == config.acls().end() || acl->second.empty()) return application + policy;
+  if (acl == config.acls().end() || acl->second.empty()) {
+    const base::AclResource* const listed = base::FindAclResource(resource);
+    return listed != nullptr ? application + std::string(listed->default_policy) : std::string();
+  }
   return acl->second.starts_with('/') ? acl->second : application + acl->second;
 }
 
-Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy,
+Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
                          std::span<const msp::IdentityPtr> signers) {
-  const std::string path = PolicyOf(config, resource, policy);
+  const std::string path = PolicyOf(config, resource);
   const auto allowed = config.policies().Get(path)->EvaluateSigners(signers);
   if (allowed) return {};
   if (const auto acl = config.acls().find(resource); acl != config.acls().end() && !acl->second.empty()) {
@@ -64,8 +68,8 @@ Result<msp::IdentityPtr> FindPermitted(const msp::ChannelConfig& config, const s
 }
 
 Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
-                                   const msp::SignedData& request, const std::string& policy) {
-  const std::string path = PolicyOf(config, resource, policy);
+                                   const msp::SignedData& request) {
+  const std::string path = PolicyOf(config, resource);
   auto allowed = CheckPolicy(config, path, request);
   return allowed ? allowed : base::Wrap(allowed.error(), "{} needs {}", resource, path);
 }

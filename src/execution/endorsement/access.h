@@ -12,18 +12,21 @@
 
 namespace grapevine::endorsement {
 
-// Returns the path of the policy that the channel's ACLs name for a resource, such as "peer/Propose"; that of `policy`
-// in the application group if they name none.
-std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resource,
-                     const std::string& policy = "Readers");
+// Returns the path of the policy that the channel's ACLs name for a resource, such as "peer/Propose", or else that of
+// its default. A resource that base::kAclResources lacks has no default, and admits no caller.
+std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resource);
 
 // Checks signers that msp::AcceptedSigners has found in this configuration against the policy of a resource.
-base::Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy,
+base::Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
                                std::span<const msp::IdentityPtr> signers);
+inline base::Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource, const std::string&,
+                                      std::span<const msp::IdentityPtr> signers) {
+  return CheckAccess(config, resource, signers);
+}
 // These verify a request, against the policy of a resource or the one at a path, and return when the identity of its
 // signer expires. kDenied or kNotFound with the reason if it does not satisfy the policy.
 base::Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
-                                         const msp::SignedData& request, const std::string& policy = "Readers");
+                                         const msp::SignedData& request);
 base::Result<base::WallTime> CheckPolicy(const msp::ChannelConfig& config, const std::string& policy,
                                          const msp::SignedData& request);
 // Verifies a request like CheckAccess, and returns its signer. A signer that an earlier call has returned for the same

@@ -335,7 +335,7 @@ Result<void> CheckLifecycleCall(const protos::ChaincodeInput& input, const msp::
     return Fail(ErrorCode::kInvalid, "{} is asked in a channel", input.args(0));
   }
   const auto allowed =
-      function->for_admins ? CheckAdmin(own, request.identity) : CheckAccess(*config, resource, "Writers", signers);
+      function->for_admins ? CheckAdmin(own, request.identity) : CheckAccess(*config, resource, signers);
   return allowed ? allowed : base::Wrap(allowed.error(), "{}", kDenied);
 }
 

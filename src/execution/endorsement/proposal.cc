@@ -272,7 +272,7 @@ std::expected<Proposal, Refusal> Authenticate(const base::Bytes& signed_proposal
   proposal.creator = std::move(creator);
   const bool may_propose = terms.known.may_propose && terms.known.serialized == proposal.request.identity.view();
   if (terms.config != nullptr && !may_propose) {
-    proposal.access = CheckAccess(*terms.config, "peer/Propose", "Writers", std::span(&proposal.creator, 1));
+    proposal.access = CheckAccess(*terms.config, "peer/Propose", std::span(&proposal.creator, 1));
   }
   return proposal;
 }

@@ -8,6 +8,7 @@
 #include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "delivery/deliver_messages.h"
+#include "delivery/full_orderer.h"
 #include "msp/block.h"
 
 namespace grapevine::delivery {
@@ -29,7 +30,7 @@ std::string Explain(std::int32_t status, base::WallTime now) {
     case common::NOT_FOUND:
       return ": it does not have the channel";
     case common::SERVICE_UNAVAILABLE:
-      return ": it has no leader at the moment";
+      return fmt::format(": {}", kWhyDeliverIsUnavailable);
     default:
       return {};
   }

@@ -25,7 +25,7 @@ void Permission::Check(std::function<void(base::Result<void>)> done) {
         turn_.Reset();
         if (!client) return done(std::unexpected(client.error()));
         if (*client != known) clients_.Remember(config, request_.identity, *client);
-        expires_ = (*client)->not_after();
+        expires_ = expiry_ == Expiry::kChecked ? (*client)->not_after() : base::WallTime::max();
         if (expires_ < environment_.executor.WallNow()) {
           return done(base::Fail(base::ErrorCode::kDenied, "the client's identity has expired"));
         }

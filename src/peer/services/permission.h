@@ -19,11 +19,15 @@ namespace grapevine::services {
 // again under each new configuration. One executor.
 class Permission {
  public:
+  // An orderer checks the expiry of a submitter, unless its operator has switched that off to renew certificates.
+  enum class Expiry : std::uint8_t { kChecked, kLeftToOrderer };
+
   // `turns`, `proofs`, `clients` and `channel` are borrowed and must outlive it. Thousands may ask at once, as after a
   // new configuration: the workers have others to serve besides.
   Permission(const base::Environment& environment, Turns& turns, msp::ProofTurns& proofs,
              const msp::ProofTurns::Client& connection, endorsement::KnownCreators& clients,
-             const committer::ChannelView& channel, std::string resource, msp::SignedData request)
+             const committer::ChannelView& channel, std::string resource, msp::SignedData request,
+             Expiry expiry = Expiry::kChecked)
       : environment_(environment),
         turns_(turns),
         proofs_(proofs),
@@ -31,7 +35,8 @@ class Permission {
         clients_(clients),
         channel_(channel),
         resource_(std::move(resource)),
-        request_(std::move(request)) {}
+        request_(std::move(request)),
+        expiry_(expiry) {}
 
   // Nothing has changed since it was granted.
   bool holds() const {
@@ -52,6 +57,7 @@ class Permission {
   const committer::ChannelView& channel_;
   std::string resource_;
   msp::SignedData request_;
+  Expiry expiry_;
   bool granted_ = false;
   std::uint64_t sequence_ = 0;  // the configuration that granted it
   base::WallTime expires_{};

@@ -63,7 +63,8 @@ base::Error ErrorOfStatus(const base::Status& status) {
 bool IsFinalRefusal(const base::Status& status) {
   using enum base::StatusCode;
   if (status.code != kAborted) {
-    return status.code == kInvalidArgument || status.code == kFailedPrecondition || status.code == kNotFound;
+    return status.code == kInvalidArgument || status.code == kFailedPrecondition || status.code == kNotFound ||
+           status.code == kPermissionDenied;
   }
   return std::ranges::any_of(
       std::array{"BAD_REQUEST", "FORBIDDEN", "NOT_FOUND", "REQUEST_ENTITY_TOO_LARGE"},

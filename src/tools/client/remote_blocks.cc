@@ -7,6 +7,7 @@
 
 #include "base/error_texts.h"
 #include "base/grpc_methods.h"
+#include "delivery/full_orderer.h"
 #include "ledger/varint.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
@@ -121,8 +122,10 @@ class RemoteBlocks::Stream final : base::StreamHandler {
     if (status == common::NOT_FOUND) code = ErrorCode::kNotFound;
     if (status == common::FORBIDDEN) code = ErrorCode::kDenied;
     if (status == common::SERVICE_UNAVAILABLE) code = ErrorCode::kUnavailable;
-    return Fail(code, "{} answers {} to this user's request for blocks of channel '{}'", server_.connection_.address(),
-                common::Status_Name(static_cast<int>(status)), server_.channel_);
+    const bool may_be_full = code == ErrorCode::kUnavailable && server_.peer_ == nullptr;
+    return Fail(code, "{} answers {} to this user's request for blocks of channel '{}'{}",
+                server_.connection_.address(), common::Status_Name(static_cast<int>(status)), server_.channel_,
+                may_be_full ? fmt::format(": {}", delivery::kWhyDeliverIsUnavailable) : "");
   }
 
   const RemoteBlocks& server_;

@@ -249,7 +249,7 @@ class MisbehaviourTest : public ::testing::TestWithParam<int> {
          status(DeliverStatus::kForbidden)},
         {"status", "it ended the delivery with status NOT_FOUND: it does not have the channel",
          status(DeliverStatus::kNotFound)},
-        {"status", "it ended the delivery with status SERVICE_UNAVAILABLE: it has no leader at the moment",
+        {"status", "it ended the delivery with status SERVICE_UNAVAILABLE: either it has reached a limit on streams",
          status(DeliverStatus::kServiceUnavailable)},
         {"malformed", "3 bytes that are no DeliverResponse",
          [](DeliverClientWorld&) { return OrdererBehaviour{.garbage = base::Bytes("\xff\xff\xff")}; }},

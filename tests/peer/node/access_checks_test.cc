@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <span>
+
 #include "committer/empty_state.h"
 #include "endorsement/access.h"
 #include "endorsement/chaincode_call.h"
@@ -107,10 +109,11 @@ class AccessChecksTest : public ::testing::Test {
 TEST_F(AccessChecksTest, TheChannelsPoliciesAdmitOnlyValidSigners) {
   for (const std::string user : {"user ", ""}) {
     if (user.empty()) config_ = ConfigOf(RevokeUser());
-    EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAccess(*config_, "a/b", r).has_value(); }),
+    EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAccess(*config_, "event/Block", r).has_value(); }),
               "admin " + user + "peer foreign");
-    EXPECT_EQ(Admitted([&](Request r) { return endorsement::FindPermitted(*config_, "a/b", r, {}).has_value(); }),
-              "admin " + user + "peer foreign");
+    EXPECT_EQ(
+        Admitted([&](Request r) { return endorsement::FindPermitted(*config_, "event/Block", r, {}).has_value(); }),
+        "admin " + user + "peer foreign");
     EXPECT_EQ(Admitted([&](Request r) { return services::CheckWriter(*config_, r).has_value(); }),
               "admin " + user + "foreign");
     EXPECT_EQ(Admitted([&](Request r) { return ordering::CheckReader(*config_, r).has_value(); }),
@@ -137,10 +140,16 @@ TEST_F(AccessChecksTest, AnAclReplacesTheDefaultPolicyUnlessItIsEmpty) {
                                               {"Unknown", "", "check policy [Unknown]"},
                                               {"", "admin user peer foreign", "on channel [mychannel]"}};
   for (const auto& [policy, admitted, refusal] : cases) {
-    config_ = SetAcl("a/b", policy);
-    EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAccess(*config_, "a/b", r).has_value(); }), admitted);
-    EXPECT_THAT(endorsement::CheckAccess(*config_, "a/b", "Readers", {}).error().message, HasSubstr(refusal));
+    config_ = SetAcl("event/Block", policy);
+    EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAccess(*config_, "event/Block", r).has_value(); }),
+              admitted);
+    EXPECT_THAT(endorsement::CheckAccess(*config_, "event/Block", std::span<const msp::IdentityPtr>()).error().message,
+                HasSubstr(refusal));
   }
+}
+
+TEST_F(AccessChecksTest, AResourceThatIsNotListedAdmitsNoCaller) {
+  EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAccess(*config_, "event/Blok", r).has_value(); }), "");
 }
 
 TEST_F(AccessChecksTest, AnOrdererAdmitsOnlyTransactionsOfUnexpiredWriters) {
@@ -193,8 +202,9 @@ TEST_F(AccessChecksTest, APermissionEndsWithTheIdentityAndWithTheConfiguration) 
   services::Turns turns(host_.executor(), 1);
   msp::ProofTurns proofs(host_.executor());
   endorsement::KnownCreators known;
-  services::Permission user(host_.environment(), turns, proofs, {}, known, channel_, "a/b", Signed(user_));
-  services::Permission admin(host_.environment(), turns, proofs, {}, known, channel_, "a/b", Signed(own_.admin()));
+  services::Permission user(host_.environment(), turns, proofs, {}, known, channel_, "event/Block", Signed(user_));
+  services::Permission admin(host_.environment(), turns, proofs, {}, known, channel_, "event/Block",
+                             Signed(own_.admin()));
   std::string outcome;
   const auto ask = [&](services::Permission& permission) {
     permission.Ask([&](const base::Result<void>& result) { outcome = result ? "granted" : result.error().message; });
@@ -206,7 +216,7 @@ TEST_F(AccessChecksTest, APermissionEndsWithTheIdentityAndWithTheConfiguration) 
   EXPECT_NE(known.Find(config_, user_.SerializedIdentity()).identity, nullptr);
   channel_.Configure(ConfigOf(RevokeUser()));
   EXPECT_FALSE(user.holds());
-  EXPECT_THAT(ask(user), HasSubstr("a/b needs"));
+  EXPECT_THAT(ask(user), HasSubstr("event/Block needs"));
   EXPECT_EQ(ask(admin), "granted");
   host_.SetWallOffset(network_.config().lifetime);
   EXPECT_FALSE(admin.holds());
@@ -218,7 +228,7 @@ TEST_F(AccessChecksTest, APermissionDoesNotHoldUnderAConfigurationThatArrivesDur
   msp::ProofTurns proofs(host_.executor());
   endorsement::KnownCreators known;
   bool is_granted = false;
-  services::Permission user(host_.environment(), turns, proofs, {}, known, channel_, "a/b", Signed(user_));
+  services::Permission user(host_.environment(), turns, proofs, {}, known, channel_, "event/Block", Signed(user_));
   world_.scheduler().RunFor(1s);
   user.Ask([&](const base::Result<void>& result) { is_granted = result.has_value(); });
   ASSERT_TRUE(world_.scheduler().Step());  // This event starts the check.

@@ -115,15 +115,26 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
     request.mutable_start_position()->mutable_specified()->set_number(block_);
     return OutcomeOf(Stream("/gateway.Gateway/ChaincodeEvents", Signed(request.SerializeAsString(), client())));
   }
-  // No orderer is there, so the envelope of a client that is admitted gets SERVICE_UNAVAILABLE.
-  Outcome Broadcast() {
-    const std::string envelope = testnet::MakeEnvelope(
+  std::string Envelope() {
+    return testnet::MakeEnvelope(
         testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, kChannel, host.executor().WallNow()),
         testnet::MakeSignatureHeader(network, client(), "broadcast"), "data", &client());
-    return OutcomeOf(Stream("/orderer.AtomicBroadcast/Broadcast", envelope), [](const std::string& message) {
+  }
+  // No orderer is there, so the envelope of a client that is admitted gets SERVICE_UNAVAILABLE.
+  Outcome Broadcast() {
+    return OutcomeOf(Stream("/orderer.AtomicBroadcast/Broadcast", Envelope()), [](const std::string& message) {
       orderer::BroadcastResponse response;
       return response.ParseFromString(message) && response.status() != common::FORBIDDEN;
     });
+  }
+  Outcome Submit() {
+    const std::string envelope = Envelope();
+    const Call call =
+        Stream("/gateway.Gateway/Submit", wire::FieldWriter().Bytes(2, kChannel).Bytes(3, envelope).Take());
+    return [call] {
+      const auto status = call().status;
+      return status && status->code == base::StatusCode::kPermissionDenied ? "refused" : "served";
+    };
   }
   // A peer that is refused hears nothing, or gets an answer without the set.
   Outcome PullPrivateData() {
@@ -160,6 +171,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
                 Discovering("peers", false, [](discovery::Query& query) { query.mutable_peer_query(); }),
                 Delivering("/orderer.AtomicBroadcast/Deliver", "event/Block"),
                 {"Broadcast", "", false, [this] { return Broadcast(); }},
+                {"Submit", "gateway/Submit", false, [this] { return Submit(); }},
                 {"gossip's private data", "", false, [this] { return PullPrivateData(); }}});
     return all;
   }

@@ -17,14 +17,6 @@ std::string ResultOf(const ClientCall& call) {
   return call.messages().empty() ? "" : call.Parsed<::gateway::EvaluateResponse>().result().payload();
 }
 
-std::string SubmissionOf(const common::Envelope& transaction) {
-  ::gateway::SubmitRequest request;
-  request.set_channel_id("mychannel");
-  *request.mutable_prepared_transaction() = transaction;
-  request.mutable_prepared_transaction()->set_signature("signature");
-  return request.SerializeAsString();
-}
-
 TEST(GatewayAlone, EverythingThatAnApplicationNeeds) {
   EndorseWorld world;
   world.AddEndorser(1, 0);
@@ -32,12 +24,16 @@ TEST(GatewayAlone, EverythingThatAnApplicationNeeds) {
   EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of own");
   const auto endorsed = world.Ask("Endorse", world.EndorseRequest());
   const common::Envelope transaction = endorsed->Parsed<::gateway::EndorseResponse>().prepared_transaction();
-  EXPECT_EQ(world.Ask("Submit", SubmissionOf(transaction))->code(), StatusCode::kOk);
+  ::gateway::SubmitRequest request;
+  request.set_channel_id("mychannel");
+  *request.mutable_prepared_transaction() = transaction;
+  request.mutable_prepared_transaction()->set_signature(world.user.key.Sign(transaction.payload()));
+  EXPECT_EQ(world.Ask("Submit", request.SerializeAsString())->code(), StatusCode::kOk);
   ASSERT_EQ(orderer.envelopes.size(), 1U);
   common::Envelope ordered;
   ASSERT_TRUE(ordered.ParseFromString(orderer.envelopes[0]));
   EXPECT_EQ(ordered.payload(), transaction.payload());
-  EXPECT_EQ(ordered.signature(), "signature");
+  EXPECT_EQ(ordered.signature(), request.prepared_transaction().signature());
   const auto events = world.Call("ChaincodeEvents", world.EventsRequest());
   const auto status = world.Call("CommitStatus", world.StatusRequest("t"));
   world.Settle();
@@ -90,19 +86,12 @@ TEST(GatewayAlone, AnOrdererHasTheBroadcastTimeoutToAnswer) {
   EXPECT_EQ(submit(std::chrono::seconds(14)), StatusCode::kUnavailable);
 }
 
-// A Fabric peer reaches the ordering service, this one does not: one client waits for it, the next ones do not.
 TEST(GatewayAlone, ACommittedTransactionOfAWriterIsNotOrderedAgain) {
   EndorseWorld world;
   GivenOrderer& orderer = world.AddOrderer();
   world.AddTransactions({{.id = "valid"}, {.id = "invalid", .code = 11}});
-  const auto submit = [&](const std::string& id, const testnet::Member& signer, const char* channel = "mychannel") {
-    common::ChannelHeader header = testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, channel, {});
-    header.set_tx_id(id);
-    ::gateway::SubmitRequest request;
-    request.set_channel_id("mychannel");
-    request.mutable_prepared_transaction()->ParseFromString(
-        testnet::MakeEnvelope(header, testnet::MakeSignatureHeader(world.network, signer, id), "data", &signer));
-    return world.Ask("Submit", request.SerializeAsString())->code();
+  const auto submit = [&](const std::string& id, const testnet::Member& signer) {
+    return world.Ask("Submit", world.SubmitRequest(signer, id))->code();
   };
   EXPECT_EQ(submit("valid", world.user), StatusCode::kOk);
   EXPECT_EQ(submit("invalid", world.user), StatusCode::kOk);
@@ -110,11 +99,11 @@ TEST(GatewayAlone, ACommittedTransactionOfAWriterIsNotOrderedAgain) {
 
   orderer.status = common::FORBIDDEN;
   EXPECT_EQ(submit("new", world.user), StatusCode::kAborted);
-  EXPECT_EQ(submit("valid", world.user, "other"), StatusCode::kAborted);
-  EXPECT_EQ(submit("valid", world.network.peer(0, 1)), StatusCode::kAborted) << "a peer is no writer";
-  EXPECT_EQ(orderer.envelopes.size(), 3U);
+  EXPECT_EQ(submit("valid", world.network.peer(0, 1)), StatusCode::kPermissionDenied) << "a peer is no writer";
+  EXPECT_EQ(orderer.envelopes.size(), 1U);
 }
 
+// A Fabric peer reaches the ordering service, this one does not: one client waits for it, the next ones do not.
 TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   EndorseWorld world;
   GivenOrderer& orderer = world.AddOrderer();
@@ -154,9 +143,7 @@ std::size_t DetoursOfAnUpload(std::uint64_t rate) {
   EndorseWorld world;
   world.world.network().SetLink(world.peer, world.AddOrderer().host(), {.bytes_per_second = rate});
   const FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
-  common::Envelope transaction;
-  transaction.set_payload(std::string(300'000, 'x'));
-  const auto call = world.Call("Submit", SubmissionOf(transaction));
+  const auto call = world.Call("Submit", world.SubmitRequest(300'000));
   world.world.scheduler().RunFor(std::chrono::seconds(20));
   EXPECT_EQ(call->code(), StatusCode::kOk);
   return fabric.asked.size();

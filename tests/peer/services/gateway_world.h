@@ -207,11 +207,17 @@ struct GatewayWorld : EventWorld {
     world.scheduler().RunFor(time);
     return call;
   }
-  static std::string SubmitRequest(std::size_t bytes = 10) {
+  // The transaction has so many bytes of data.
+  std::string SubmitRequest(std::size_t bytes = 10) const { return SubmitRequest(user, {}, "mychannel", bytes); }
+  // The request names "mychannel", whichever channel the envelope has.
+  std::string SubmitRequest(const testnet::Member& signer, const std::string& id = {},
+                            const std::string& channel = "mychannel", std::size_t bytes = 10) const {
+    common::ChannelHeader header = testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, channel, {});
+    header.set_tx_id(id);
     gateway::SubmitRequest request;
     request.set_channel_id("mychannel");
-    request.mutable_prepared_transaction()->set_payload(std::string(bytes, 'x'));
-    request.mutable_prepared_transaction()->set_signature("signature");
+    request.mutable_prepared_transaction()->ParseFromString(testnet::MakeEnvelope(
+        header, testnet::MakeSignatureHeader(network, signer, id), std::string(bytes, 'x'), &signer));
     return request.SerializeAsString();
   }
   std::string StatusRequest(const std::string& transaction, const testnet::Member& signer,

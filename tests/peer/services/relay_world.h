@@ -3,8 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -70,6 +73,10 @@ class GivenOrderer {
  public:
   explicit GivenOrderer(simulation::Host& host) : host_(host) {
     serving_ = host.server().ServeStream(kBroadcast, [this](std::unique_ptr<base::Stream> stream) {
+      if (refusal || open_ >= places) {
+        ++refusals;
+        return stream->Finish(refusal.value_or(Full()));
+      }
       streams_.push_back(std::make_unique<Client>(*this, std::move(stream)));
     });
   }
@@ -79,7 +86,13 @@ class GivenOrderer {
   bool is_silent = false;
   base::Duration delay{};  // of its answers
   std::vector<std::string> envelopes;
+  std::optional<base::Status> refusal;  // Every new stream ends with it, unread.
+  std::size_t places = SIZE_MAX;        // Further streams are refused while so many have no answer.
+  std::size_t refusals = 0;
+  std::size_t most_open = 0;    // streams without an answer, at one time
+  std::size_t most_unread = 0;  // streams whose envelope had not arrived, at one time
 
+  static base::Status Full() { return {base::StatusCode::kResourceExhausted, "too many broadcast streams", ""}; }
   simulation::Host& host() const { return host_; }
   delivery::OrdererAddress address() const { return {.endpoint = host_.endpoint(), .tls_authorities = {}}; }
 
@@ -88,8 +101,11 @@ class GivenOrderer {
     Client(GivenOrderer& given, std::unique_ptr<base::Stream> accepted) : owner(given), stream(std::move(accepted)) {
       stream->SetHandler(*this);
       stream->Read(1);
+      owner.most_open = std::max(owner.most_open, ++owner.open_);
+      owner.most_unread = std::max(owner.most_unread, ++owner.unread_);
     }
     void OnMessage(base::Bytes message) override {
+      if (std::exchange(is_unread, false)) --owner.unread_;
       owner.envelopes.push_back(message.ToString());
       if (owner.is_silent) return;
       if (owner.delay == base::Duration()) return Answer();
@@ -99,6 +115,7 @@ class GivenOrderer {
       });
     }
     void Answer() {
+      if (std::exchange(is_open, false)) --owner.open_;
       orderer::BroadcastResponse response;
       response.set_status(owner.status);
       response.set_info(owner.info);
@@ -115,9 +132,13 @@ class GivenOrderer {
     GivenOrderer& owner;
     std::unique_ptr<base::Stream> stream;
     base::Handle answer;
+    bool is_open = true;
+    bool is_unread = true;
   };
 
   simulation::Host& host_;
+  std::size_t open_ = 0;
+  std::size_t unread_ = 0;
   std::vector<std::unique_ptr<Client>> streams_;
   base::Handle serving_;
 };

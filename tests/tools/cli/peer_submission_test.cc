@@ -52,7 +52,8 @@ enum class NodeFault {
   kDeliverForbidden,
   kBroadcastRefused,
   kBroadcastUnavailable,
-  kBroadcastBreaks
+  kBroadcastBreaks,
+  kBroadcastFullTwice
 };
 
 // Sends fixed responses after the client's message, which it records, and then ends the stream.
@@ -135,6 +136,9 @@ class MockFabricNode {
   }
 
   void Order(std::unique_ptr<base::Stream> stream) {
+    if (fault_ == NodeFault::kBroadcastFullTwice && ++broadcast_attempts_ <= 2) {
+      return stream->Finish({base::StatusCode::kResourceExhausted, "too many broadcast streams", ""});
+    }
     orderer::BroadcastResponse response;
     response.set_status(fault_ == NodeFault::kBroadcastRefused ? common::FORBIDDEN : common::SUCCESS);
     if (fault_ == NodeFault::kBroadcastUnavailable) response.set_status(common::SERVICE_UNAVAILABLE);
@@ -156,6 +160,7 @@ class MockFabricNode {
   }
 
   NodeFault fault_;
+  int broadcast_attempts_ = 0;
   std::unique_ptr<rpc::GrpcServer> server_;
   std::vector<base::Handle> served_;
   std::list<FixedResponses> delivers_;
@@ -267,6 +272,12 @@ TEST_P(PeerSubmission, SendsToAllOrderersAndSucceedsIfAnyAccepts) {
   }
   EXPECT_THAT(Submit({kNone}, {kBroadcastRefused, kBroadcastRefused}),
               AllOf(StartsWith("1:"), HasSubstr("FORBIDDEN"), Not(HasSubstr("unknown"))));
+}
+
+TEST_P(PeerSubmission, SendsAgainOnlyToAFullOrderer) {
+  using enum NodeFault;
+  EXPECT_THAT(Submit({kNone}, {kBroadcastUnavailable, kBroadcastFullTwice}), StartsWith("0:"));
+  for (const MockFabricNode& node : orderers_) EXPECT_EQ(node.broadcasts().size(), 1U);
 }
 
 TEST_P(PeerSubmission, CallsTheOutcomeUnknownUnlessAllOrderersRefuseForGood) {
@@ -389,7 +400,8 @@ TEST_F(GatewaySubmission, SaysNotOrderedOnlyAfterAFinalRefusal) {
   using enum base::StatusCode;
   const std::string refusal = "received unsuccessful response from orderer: status=";
   for (const base::Status& status : {base::Status{kAborted, refusal + "FORBIDDEN, info=no", ""},
-                                     base::Status{kFailedPrecondition, "no such channel", ""}}) {
+                                     base::Status{kFailedPrecondition, "no such channel", ""},
+                                     base::Status{kPermissionDenied, "gateway/Submit needs", ""}}) {
     submit_ = status;
     EXPECT_THAT(Invoke(),
                 AllOf(StartsWith("1:"), HasSubstr("was not ordered: " + status.message), Not(HasSubstr("unknown"))));

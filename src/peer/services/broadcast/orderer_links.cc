@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <optional>
 
 #include "base/client_channel.h"
 #include "base/grpc_methods.h"
+#include "delivery/full_orderer.h"
 #include "orderer/ab.pb.h"
 
 namespace grapevine::services {
@@ -19,12 +21,21 @@ namespace {
 constexpr std::size_t kMaxAnswerBytes = 64UL << 10;
 // Further envelopes wait here, where their time does not run, instead of in the orderer's queue.
 constexpr std::size_t kMaxUnansweredBytes = 8UL << 20;
+// These are a quarter of what Fabric's orderers allow all clients together by default. A stream has one of 64 places
+// until its envelope has arrived, and then one of 2,500 until its answer. The first bound counts only envelopes that
+// have not left, so it does not tie the rate to the round trip: one that has left arrives right behind its headers.
+constexpr std::size_t kMaxUnsentEnvelopes = 16;
+constexpr std::size_t kMaxUnansweredEnvelopes = 625;
+// BFT's orderers forward an envelope to their leader after this time by default. They remember ordered envelopes only
+// for some seconds, so a copy that comes much later could be ordered again.
+constexpr base::Duration kMaxAbandonedWait = std::chrono::seconds(2);
 
 Result<BroadcastAnswer> ParseAnswer(const base::Bytes& message, const base::PeerInfo& sender) {
   orderer::BroadcastResponse response;
   if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return Fail(ErrorCode::kUnavailable, "its answer is no BroadcastResponse");
   }
+  if (auto full = delivery::FindCapacityRefusal(response.status(), response.info())) return std::unexpected(*full);
   return BroadcastAnswer{.status = response.status(), .info = response.info(), .certificate = sender.certificate};
 }
 
@@ -35,7 +46,7 @@ class OrdererLinks::Link {
  public:
   Link(OrdererLinks& links, const delivery::OrdererAddress& address);
 
-  Upload Send(base::Bytes envelope, Done<BroadcastAnswer> done);
+  Upload Send(base::Bytes envelope, IfAbandoned if_abandoned, Done<BroadcastAnswer> done);
   base::ClientChannel& channel() { return channel_; }
   bool IsDistrusted() const {
     const base::SteadyTime now = executor().Now();
@@ -49,10 +60,15 @@ class OrdererLinks::Link {
     base::Bytes envelope;
     Done<BroadcastAnswer> done;
     std::optional<base::Error> failure{};  // set when the orderer has failed while the envelope waited
+    base::SteadyTime dropped_after = base::SteadyTime::max();
   };
 
   base::Executor& executor() const { return links_.environment_.executor; }
-  bool HasRoom() const { return unanswered_bytes_ < kMaxUnansweredBytes; }
+  bool HasRoom() const {
+    return unsent_ < kMaxUnsentEnvelopes && unanswered_ < kMaxUnansweredEnvelopes &&
+           unanswered_bytes_ < kMaxUnansweredBytes;
+  }
+  void Abandon(std::uint64_t id, IfAbandoned if_abandoned);
   void Begin(std::uint64_t id, Waiting waiting);
   void ServeWaitingSoon();
   void ServeWaiting();
@@ -62,9 +78,11 @@ class OrdererLinks::Link {
   base::SteadyTime distrusted_until_{};
   base::ClientChannel channel_;
   std::uint64_t next_id_ = 0;
+  std::size_t unsent_ = 0;
+  std::size_t unanswered_ = 0;
   std::size_t unanswered_bytes_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;  // oldest first
-  base::Handle serving_;
+  std::optional<base::Handle> serving_;
   std::map<std::uint64_t, std::unique_ptr<Exchange>> exchanges_;
   base::Lifetime lifetime_;
 };
@@ -77,8 +95,15 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
       : link_(link), id_(id), done_(std::move(done)), stream_(link.channel_.OpenStream(methods::kBroadcast, {})) {
     if (link.unanswered_bytes_ == 0 && !link.IsDistrusted()) link.envelopes_.Heard();
     link.envelopes_.Asked(link.executor().Now());
+    ++link.unsent_;
+    unsent_ = base::Handle(link.lifetime_.Guard([&link] {
+      --link.unsent_;
+      link.ServeWaitingSoon();
+    }));
+    ++link.unanswered_;
     link.unanswered_bytes_ += envelope.size();
     unanswered_ = base::Handle(link.lifetime_.Guard([&link, bytes = envelope.size()] {
+      --link.unanswered_;
       link.unanswered_bytes_ -= bytes;
       const base::SteadyTime now = link.executor().Now();
       if (link.envelopes_.IsSilent(now)) link.distrusted_until_ = now + link.links_.config_.distrust;
@@ -94,6 +119,9 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
 
   bool is_answered() const { return done_ == nullptr; }
   std::uint64_t sent() const { return stream_->progress().sent; }
+  void IgnoreAnswer() {
+    done_ = [](const Result<BroadcastAnswer>&) {};
+  }
 
   void OnMessage(base::Bytes message) override {
     link_.envelopes_.Heard();
@@ -101,11 +129,19 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
     if (auto done = std::exchange(done_, nullptr)) done(ParseAnswer(message, stream_->peer()));
   }
   // The orderer's time begins anew when the envelope has left, however long the connection has taken.
-  void OnSent(std::size_t) override { AwaitAnswer(); }
+  void OnSent(std::size_t) override {
+    unsent_.Reset();
+    AwaitAnswer();
+  }
   void OnHalfClose() override {}
   void OnEnd(const base::Status& status) override {
     auto done = std::exchange(done_, nullptr);
     if (done == nullptr) return Forget();
+    if (auto full = delivery::FindCapacityRefusal(status)) {
+      link_.envelopes_.Heard();
+      Forget();
+      return done(std::unexpected(std::move(*full)));
+    }
     link_.envelopes_.Lost(link_.executor().Now());
     base::Error reason = stream_->failure().value_or(base::Error{
         ErrorCode::kUnavailable,
@@ -135,6 +171,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
   Done<BroadcastAnswer> done_;  // null: has run
   std::unique_ptr<base::ChannelStream> stream_;
   base::Handle deadline_;
+  base::Handle unsent_;
   base::Handle unanswered_;
 };
 
@@ -149,23 +186,35 @@ OrdererLinks::Link::Link(OrdererLinks& links, const delivery::OrdererAddress& ad
                 .idle_timeout = links.config_.idle_timeout,
                 .probes = true}) {}
 
-OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, Done<BroadcastAnswer> done) {
+OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, IfAbandoned if_abandoned,
+                                              Done<BroadcastAnswer> done) {
   const std::uint64_t id = next_id_++;
   if (waiting_.empty() && HasRoom()) {
     Begin(id, {std::move(envelope), std::move(done)});
   } else {
     waiting_.emplace(id, Waiting{std::move(envelope), std::move(done)});
   }
-  base::Handle handle(lifetime_.Guard([this, id] {
-    const auto cancelled = waiting_.extract(id);
-    const auto found = exchanges_.find(id);
-    if (found != exchanges_.end() && !found->second->is_answered()) exchanges_.erase(found);
-  }));
+  base::Handle handle(lifetime_.Guard([this, id, if_abandoned] { Abandon(id, if_abandoned); }));
   const auto sent = [this, id] {
     const auto found = exchanges_.find(id);
     return found != exchanges_.end() ? found->second->sent() : 0;
   };
-  return {.handle = std::move(handle), .sent = sent};
+  return {.handle = std::move(handle), .sent = sent, .is_queued = [this, id] { return waiting_.contains(id); }};
+}
+
+void OrdererLinks::Link::Abandon(std::uint64_t id, IfAbandoned if_abandoned) {
+  const auto queued = waiting_.find(id);
+  const auto begun = exchanges_.find(id);
+  const bool is_unanswered = begun != exchanges_.end() && !begun->second->is_answered();
+  if (if_abandoned == IfAbandoned::kCancel) {
+    if (queued != waiting_.end()) waiting_.erase(queued);
+    if (is_unanswered) exchanges_.erase(begun);
+  } else if (queued != waiting_.end()) {
+    queued->second.done = [](const Result<BroadcastAnswer>&) {};
+    queued->second.dropped_after = executor().Now() + kMaxAbandonedWait;
+  } else if (is_unanswered) {
+    begun->second->IgnoreAnswer();
+  }
 }
 
 void OrdererLinks::Link::Begin(std::uint64_t id, Waiting waiting) {
@@ -173,7 +222,11 @@ void OrdererLinks::Link::Begin(std::uint64_t id, Waiting waiting) {
 }
 
 void OrdererLinks::Link::ServeWaitingSoon() {
-  if (!waiting_.empty()) serving_ = executor().After({}, [this] { ServeWaiting(); });
+  if (waiting_.empty() || serving_) return;
+  serving_ = executor().After({}, [this] {
+    serving_.reset();
+    ServeWaiting();
+  });
 }
 
 // Envelopes that waited for an orderer that has failed were never sent, so their callers may try the next orderer.
@@ -182,7 +235,7 @@ void OrdererLinks::Link::ServeWaiting() {
     auto next = waiting_.extract(waiting_.begin());
     if (next.mapped().failure) {
       next.mapped().done(std::unexpected(*next.mapped().failure));
-    } else {
+    } else if (executor().Now() <= next.mapped().dropped_after) {
       Begin(next.key(), std::move(next.mapped()));
     }
   }
@@ -193,8 +246,8 @@ OrdererLinks::OrdererLinks(const base::Environment& environment, delivery::Diale
 OrdererLinks::~OrdererLinks() = default;
 
 OrdererLinks::Upload OrdererLinks::StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope,
-                                               Done<BroadcastAnswer> done) {
-  return LinkTo(address).Send(std::move(envelope), std::move(done));
+                                               IfAbandoned if_abandoned, Done<BroadcastAnswer> done) {
+  return LinkTo(address).Send(std::move(envelope), if_abandoned, std::move(done));
 }
 
 OrdererLinks::Link& OrdererLinks::LinkTo(const delivery::OrdererAddress& address) {

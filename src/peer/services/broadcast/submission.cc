@@ -6,6 +6,8 @@
 #include <chrono>
 #include <utility>
 
+#include "delivery/full_orderer.h"
+
 namespace grapevine::services {
 
 using base::Result;
@@ -45,6 +47,14 @@ bool LacksChannel(const BroadcastAnswer& answer) {
 bool IsKnownAlready(const BroadcastAnswer& answer) {
   return answer.status >= kFirstServerError && answer.info == "failed to submit request: request already exists";
 }
+// Returns whether a Byzantine orderer has removed the envelope from its pool: a block was quicker than this copy, or
+// the orderer has dropped an earlier submission.
+bool IsProcessedAlready(const BroadcastAnswer& answer) {
+  return answer.status >= kFirstServerError && answer.info == "failed to submit request: request already processed";
+}
+bool IsFullOrderer(const Result<BroadcastAnswer>& answer) {
+  return !answer && answer.error().code == base::ErrorCode::kExhausted;
+}
 
 // Orderers that may lie, and those that must have taken an envelope, of so many.
 std::size_t FaultsOf(std::size_t orderers) { return (orderers - 1) / 3; }
@@ -53,85 +63,113 @@ std::size_t QuorumOf(std::size_t orderers) { return (orderers + FaultsOf(orderer
 }  // namespace
 
 Submission::Submission(const base::Environment& environment, OrdererLinks& links, const OrderingService& service,
-                       base::Bytes envelope, Done<BroadcastAnswer> done, std::size_t consenters)
+                       base::Bytes envelope, Done<BroadcastAnswer> done, std::size_t consenters,
+                       std::optional<base::SteadyTime> deadline)
     : executor_(environment.executor),
+      random_(environment.random),
       links_(links),
       orderers_(service.orderers),
       envelope_(std::move(envelope)),
       done_(std::move(done)),
+      deadline_(deadline),
       repeats_from_(executor_.Now() + kSlowSubmissionRound),
       consenters_(consenters) {
-  environment.random.Shuffle(orderers_);
+  random_.Shuffle(orderers_);
   if (orderers_.empty()) {
     last_failure_ = "the channel's configuration names no orderer";
-    pending_ = environment.executor.After({}, [this] { GiveUp(); });
+    timers_.push_back(executor_.After({}, [this] { GiveUp(); }));
   } else if (service.is_byzantine) {
-    SendToAll();
+    uploads_.resize(orderers_.size());
+    for (std::size_t index = 0; index < orderers_.size(); ++index) AskForVote(index, 0);
   } else {
+    uploads_.resize(1);
     SendToNext();
   }
 }
 
 std::uint64_t Submission::sent() const {
   std::uint64_t bytes = 0;
-  for (const auto& upload : uploads_) bytes += upload();
+  for (const OrdererLinks::Upload& upload : uploads_) bytes += upload.sent();
   return bytes;
 }
 
-base::Handle Submission::Send(const delivery::OrdererAddress& orderer, Done<BroadcastAnswer> done) {
-  OrdererLinks::Upload upload = links_.StartUpload(orderer, envelope_, std::move(done));
-  uploads_.push_back(std::move(upload.sent));
-  return std::move(upload.handle);
+bool Submission::is_waiting() const {
+  return sent() == 0 && (last_failure_.empty() || full_since_ ||
+                         std::ranges::any_of(uploads_, [](const auto& upload) { return upload.is_queued(); }));
 }
 
 void Submission::SendToNext() {
-  if (asked_ == orderers_.size()) {
-    if (unavailable_.empty() || executor_.Now() < repeats_from_) return GiveUp();
-    repeats_from_ = base::SteadyTime::max();
-    orderers_ = std::exchange(unavailable_, {});
-    asked_ = refused_ = 0;
-  }
   const auto distrusted =
       std::ranges::partition(orderers_.begin() + static_cast<std::ptrdiff_t>(asked_), orderers_.end(),
                              [&](const auto& one) { return !links_.IsDistrusted(one); });
   std::ranges::partition(distrusted, [&](const auto& one) { return !links_.IsSilent(one); });
   const delivery::OrdererAddress& orderer = orderers_[asked_++];
   if (orderers_.size() > 1) links_.Watch(orderer);
-  pending_ =
-      Send(orderer, [this, &orderer](Result<BroadcastAnswer> answer) { TakeAnswer(orderer, std::move(answer)); });
+  uploads_[0] =
+      links_.StartUpload(orderer, envelope_, OrdererLinks::IfAbandoned::kCancel,
+                         [this, &orderer](Result<BroadcastAnswer> answer) { TakeAnswer(orderer, std::move(answer)); });
 }
 
 void Submission::TakeAnswer(const delivery::OrdererAddress& orderer, Result<BroadcastAnswer> answer) {
-  const bool is_left_to_others = answer && LacksChannel(*answer) && ++refused_ < orderers_.size();
+  const bool is_left_to_others = answer && LacksChannel(*answer) && ++refused_ < addresses_;
   if (answer && !is_left_to_others && (IsSuccess(*answer) || IsRefusal(*answer))) return End(std::move(answer));
   NoteFailure(orderer, answer);
   if (answer && answer->status == kUnavailableStatus) unavailable_.push_back(orderer);
-  SendToNext();
+  if (IsFullOrderer(answer)) full_.push_back(orderer);
+  asked_ < orderers_.size() ? SendToNext() : BeginNextRound();
 }
 
-// Sends to all orderers, even beyond the quorum: the leader may be any of them.
-void Submission::SendToAll() {
-  for (const delivery::OrdererAddress& orderer : orderers_) {
-    Send(orderer, lifetime_.Guard([this, &orderer](Result<BroadcastAnswer> answer) {
-      TakeVote(orderer, std::move(answer));
-    })).Detach();
+void Submission::BeginNextRound() {
+  orderers_ = std::exchange(full_, {});
+  asked_ = 0;
+  if (!unavailable_.empty() && executor_.Now() >= repeats_from_) {
+    repeats_from_ = base::SteadyTime::max();
+    orderers_.insert(orderers_.end(), unavailable_.begin(), unavailable_.end());
+    return SendToNext();
   }
+  if (orderers_.empty() || !RepeatLater(timers_.size(), [this] { SendToNext(); })) GiveUp();
+}
+
+// An upload goes on after the quorum is reached, because the leader may be any of the orderers.
+void Submission::AskForVote(std::size_t index, std::uint64_t repeats) {
+  auto answered = [this, index, repeats](Result<BroadcastAnswer> answer) {
+    if (done_ == nullptr) return;
+    if (IsFullOrderer(answer) && RepeatLater(repeats, [this, index, repeats] { AskForVote(index, repeats + 1); }))
+      return;
+    TakeVote(orderers_[index], std::move(answer));
+  };
+  uploads_[index] = links_.StartUpload(orderers_[index], envelope_, OrdererLinks::IfAbandoned::kFinish, answered);
 }
 
 void Submission::TakeVote(const delivery::OrdererAddress& orderer, Result<BroadcastAnswer> answer) {
-  if (done_ == nullptr) return;
   ++answered_;
-  if (answer && (IsSuccess(*answer) || IsKnownAlready(*answer))) {
+  const bool is_pooled = answer && (IsSuccess(*answer) || IsKnownAlready(*answer));
+  is_pooled_ = is_pooled_ || is_pooled;
+  if (is_pooled || (answer && IsProcessedAlready(*answer))) {
     // A consenter may have several addresses. A quorum of addresses is enough too, because a proxy may hide consenters.
     acceptors_.insert(answer->certificate.empty() ? orderer.endpoint : answer->certificate.ToString());
-    if (++accepted_ == QuorumOf(orderers_.size()) || (consenters_ > 0 && acceptors_.size() == QuorumOf(consenters_))) {
-      return End(BroadcastAnswer{.status = kSuccessStatus, .info = {}});
-    }
-  } else {
-    if (answer && IsRefusal(*answer) && ++refused_ > FaultsOf(orderers_.size())) return End(std::move(answer));
-    NoteFailure(orderer, answer);
+    const bool has_quorum =
+        ++accepted_ >= QuorumOf(orderers_.size()) || (consenters_ > 0 && acceptors_.size() >= QuorumOf(consenters_));
+    if (has_quorum && is_pooled_) return End(BroadcastAnswer{.status = kSuccessStatus, .info = {}});
+  } else if (answer && IsRefusal(*answer) && ++refused_ > FaultsOf(orderers_.size())) {
+    return End(std::move(answer));
   }
+  if (!is_pooled) NoteFailure(orderer, answer);
   if (answered_ == orderers_.size()) GiveUp();
+}
+
+// The pause is random, so that the envelopes of a burst do not return together.
+bool Submission::RepeatLater(std::uint64_t repeats, base::Task repeat) {
+  const base::SteadyTime now = executor_.Now();
+  if (!full_since_) full_since_ = now;
+  const base::Duration longest = delivery::PauseAtFullOrderer(repeats);
+  const base::Duration pause = random_.Between(longest / 2, longest);
+  if (now + pause - *full_since_ >= links_.config().answer_timeout || (deadline_ && now + pause >= *deadline_)) {
+    has_stayed_full_ = true;
+    return false;
+  }
+  timers_.push_back(executor_.After(pause, std::move(repeat)));
+  return true;
 }
 
 void Submission::NoteFailure(const delivery::OrdererAddress& orderer, const Result<BroadcastAnswer>& answer) {
@@ -141,8 +179,8 @@ void Submission::NoteFailure(const delivery::OrdererAddress& orderer, const Resu
 }
 
 void Submission::GiveUp() {
-  End(base::Fail(base::ErrorCode::kUnavailable, "no orderer takes the envelope; the last one asked, {}",
-                 last_failure_));
+  End(base::Fail(has_stayed_full_ ? base::ErrorCode::kExhausted : base::ErrorCode::kUnavailable,
+                 "no orderer takes the envelope; the last one asked, {}", last_failure_));
 }
 
 void Submission::End(Result<BroadcastAnswer> answer) {

@@ -69,7 +69,7 @@ class Gateway::Impl {
     Serve(ServedTo(base::Audience::kChannelPolicy, methods::kEndorse), [this](GatewayCall& call) {
       AdmitProposal(call, AdmittedCall::Kind::kNew, [this, &call] { Endorse(call); });
     });
-    Serve(ServedTo(base::Audience::kAnyone, methods::kSubmit), [this](GatewayCall& call) {
+    Serve(ServedTo(base::Audience::kChannelPolicy, methods::kSubmit), [this](GatewayCall& call) {
       if (!Enter(call, context_.submissions)) return;
       call.Admit(MakeAdmitted(call.request().size(), PathOf(call.client(), {}, call.stream().peer()),
                               AdmittedCall::Kind::kSubmit),

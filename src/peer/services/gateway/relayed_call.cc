@@ -49,6 +49,11 @@ bool IsWorthAnother(const base::Status& status) {
   return status.code == StatusCode::kUnavailable || status.code == StatusCode::kUnimplemented;
 }
 
+// Returns whether a gateway has refused a submit itself, because it lacks the channel or by its ACL.
+bool HasAskedNoOrderer(const base::Status& status) {
+  return status.code == StatusCode::kFailedPrecondition || status.code == StatusCode::kPermissionDenied;
+}
+
 base::Status Unreachable(const base::Error& error) {
   return {.code = StatusCode::kUnavailable, .message = error.message, .details = {}};
 }
@@ -166,7 +171,7 @@ void RelayedCall::AskOrderers() {
   submission_.emplace(
       context_.environment, *context_.orderers, context_.find_orderers(request_.channel), envelope_,
       [this](const base::Result<BroadcastAnswer>& answer) { TakeOrderersAnswer(answer); },
-      msp::CountConsenters(*channel_->view.config()));
+      msp::CountConsenters(*channel_->view.config()), call_.deadline());
   if (!peers_.empty()) WatchUpload();
 }
 
@@ -189,7 +194,7 @@ void RelayedCall::WatchUpload() {
 // Other peers may reach an ordering service that this one does not. They get the envelope only while the upload can
 // still be cancelled, or it could be ordered twice.
 void RelayedCall::UploadIsLate() {
-  if (submission_->is_connecting()) return WatchUpload();  // the dial has a timeout of its own
+  if (submission_->is_waiting()) return WatchUpload();  // Each of its waits has a limit of its own.
   if (AllOrderers(&OrdererLinks::IsDistrusted)) AvoidOrderers(context_.config.avoid_time);
   if (submission_->sent() >= envelope_.size()) return WatchUpload();
   AvoidOrderers(kOrderersAvoided);  // A probe would not show that uploads advance again.
@@ -212,7 +217,8 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
     return call_.Finish(
         {.status = WithDetails(StatusCode::kAborted, std::move(reason), {std::move(failure)}), .response = {}});
   }
-  AvoidOrderers(context_.config.avoid_time);
+  // A full orderer is as full for other peers, whose gateways would not repeat an envelope.
+  if (answer.error().code != base::ErrorCode::kExhausted) AvoidOrderers(context_.config.avoid_time);
   failure.status = Unreachable(answer.error());
   failures_.push_back(std::move(failure));
   submission_.reset();
@@ -279,8 +285,8 @@ void RelayedCall::AskGateway() {
 
 // What the best peer has said stands unless another one knows better.
 void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
-  // A peer that does not serve the channel cannot say what became of an earlier attempt to submit.
-  if (answer && answer->status.code == StatusCode::kFailedPrecondition && !method_.has_proposal && !failures_.empty()) {
+  // A peer that has asked no orderer cannot say what became of an earlier attempt to submit.
+  if (answer && HasAskedNoOrderer(answer->status) && !method_.has_proposal && !failures_.empty()) {
     answer->status.code = StatusCode::kUnavailable;
   }
   if (answer && answer->status.ok() && !method_.has_proposal) channel_->submitter = AddressOf(*peers_.back().member);

@@ -1,45 +1,59 @@
 #include "services/gateway/submit_call.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
-#include "endorsement/access.h"
+#include "services/broadcast/ordered_envelope.h"
 #include "services/broadcast/repeated_id.h"
-#include "services/nested_fields.h"
-#include "wire/in_place.h"
 
 namespace grapevine::services {
 
-// RelayedCall refuses wrong requests.
+namespace {
+
+constexpr char kSubmitAcl[] = "gateway/Submit";
+
+}  // namespace
+
+// RelayedCall refuses wrong requests and unknown channels.
 void SubmitCall::Start() {
-  request_ = ReadSubmitRequest(call_.request()).value_or(SubmitRequest());
-  GatewayChannel* const channel = context_.channels.Find(request_.channel);
-  std::string id = RepeatableIdOf(request_.envelope, request_.channel);
-  if (channel == nullptr || id.empty()) return Relay();
-  lookup_limit_ = context_.environment.executor.After(kMaxIdLookup, [this] { Relay(); });
-  step_ = channel->view.ReadState(
-      [id = std::move(id)](const committer::StateView& state) { return state.HasTransaction(id).value_or(false); },
-      [this, channel](bool is_committed) { is_committed ? CheckWriter(channel->view.config()) : Relay(); });
+  auto request = ReadSubmitRequest(call_.request());
+  GatewayChannel* const channel = request ? context_.channels.Find(request->channel) : nullptr;
+  if (channel == nullptr) return Relay();
+  request_ = std::move(*request);
+  auto envelope = ReadOrderedEnvelope(request_.envelope);
+  if (!envelope && envelope.error().code == base::ErrorCode::kExhausted) {
+    return call_.Fail(base::StatusCode::kResourceExhausted, envelope.error().message);
+  }
+  if (!envelope) return Deny(fmt::format("{} needs a signer, but {}", kSubmitAcl, envelope.error().message));
+  // Orderers go by the envelope's channel, whose own ACL would not have been checked.
+  if (envelope->channel != request_.channel) {
+    return Deny(fmt::format("{} of channel '{}' admits no envelope of another channel", kSubmitAcl, request_.channel));
+  }
+  permission_.emplace(context_.environment, context_.checks, context_.proofs,
+                      msp::ProofTurns::ClientAt(call_.stream().peer()), channel->clients, channel->view, kSubmitAcl,
+                      std::move(envelope->request), Permission::Expiry::kLeftToOrderer);
+  permission_->Ask([this, channel](const base::Result<void>& granted) {
+    granted ? LookUpId(channel->view) : Deny(granted.error().message);
+  });
 }
 
-void SubmitCall::CheckWriter(const msp::ChannelConfigPtr& config) {
-  lookup_limit_.Reset();
-  const base::Bytes& envelope = request_.envelope;
-  const auto parts = wire::ReadFlat(envelope);
-  // The fields lead through Payload, Header and SignatureHeader.
-  const msp::SignedData request{.data = envelope.Slice(parts->bytes[1]),
-                                .identity = base::Bytes(Follow(parts->bytes[1], {{1, true}, {2}, {1}}).value_or("")),
-                                .signature = envelope.Slice(parts->bytes[2])};
-  step_ = context_.proofs.Run(request.identity, msp::ProofTurns::ClientAt(call_.stream().peer()), [=, this] {
-    return context_.environment.workers.Run(
-        base::WorkKind::kVerify,
-        [=] { return endorsement::CheckPolicy(*config, "/Channel/Writers", request).has_value(); },
-        [this](bool is_writer) { is_writer ? call_.Finish({}) : Relay(); });
-  });
+void SubmitCall::Deny(const std::string& reason) {
+  call_.Fail(base::StatusCode::kPermissionDenied, "access denied: " + reason);
+}
+
+void SubmitCall::LookUpId(committer::ChannelView& channel) {
+  std::string id = RepeatableIdOf(request_.envelope, request_.channel);
+  if (id.empty()) return Relay();
+  lookup_limit_ = context_.environment.executor.After(kMaxIdLookup, [this] { Relay(); });
+  lookup_ = channel.ReadState(
+      [id = std::move(id)](const committer::StateView& state) { return state.HasTransaction(id).value_or(false); },
+      [this](bool is_committed) { is_committed ? call_.Finish({}) : Relay(); });
 }
 
 void SubmitCall::Relay() {
   lookup_limit_.Reset();
-  step_.Reset();
+  lookup_.Reset();
   relayed_.Start();
 }
 

@@ -1,14 +1,17 @@
-// /gateway.Gateway/Submit: answers for a committed transaction, and relays every other one. Internal to the library.
+// /gateway.Gateway/Submit: checks the ACL, answers for a committed transaction, and relays every other one. Internal to
+// the library.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "services/gateway/relayed_call.h"
+#include "services/permission.h"
 
 namespace grapevine::services {
 
-// Only a signer that satisfies /Channel/Writers gets its answer here. Another one gets the orderers' refusal, which
-// does not say whether the id exists.
+// An envelope whose signer does not satisfy the ACL gateway/Submit reaches neither an orderer nor another peer, and its
+// sender does not learn whether the id exists.
 class SubmitCall final : public GatewayTask {
  public:
   SubmitCall(GatewayContext& context, GatewayCall& call)
@@ -18,15 +21,17 @@ class SubmitCall final : public GatewayTask {
   bool Concerns(const std::string& channel) const override { return channel == request_.channel; }
 
  private:
-  void CheckWriter(const msp::ChannelConfigPtr& config);
+  void Deny(const std::string& reason);
+  void LookUpId(committer::ChannelView& channel);
   void Relay();
 
   GatewayContext& context_;
   GatewayCall& call_;
   SubmitRequest request_;
   RelayedCall relayed_;
+  std::optional<Permission> permission_;
   base::Handle lookup_limit_;
-  base::Handle step_;
+  base::Handle lookup_;
 };
 
 }  // namespace grapevine::services

@@ -71,8 +71,7 @@ protos::Response ResponseOf(Result<std::string> payload) {
 // The configuration may be another one than that of the proposal's channel. It runs on a worker.
 Result<void> CheckReadAccess(const msp::ChannelConfig& config, const std::string& resource,
                              const msp::SignedData& request) {
-  return endorsement::CheckAccess(config, resource, "Readers",
-                                  validation::SignersOfRequest(config.msp_manager(), request));
+  return endorsement::CheckAccess(config, resource, validation::SignersOfRequest(config.msp_manager(), request));
 }
 
 }  // namespace

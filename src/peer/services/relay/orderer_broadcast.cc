@@ -6,49 +6,20 @@
 #include <utility>
 
 #include "base/access_table.h"
+#include "base/error_texts.h"
 #include "common/common.pb.h"
 #include "delivery/client_name.h"
 #include "endorsement/access.h"
-#include "endorsement/proposal_form.h"
 #include "ledger/ledger.h"
 #include "msp/consenters.h"
 #include "orderer/ab.pb.h"
+#include "services/broadcast/ordered_envelope.h"
 #include "services/broadcast/repeated_id.h"
 #include "services/broadcast/submission.h"
-#include "services/nested_fields.h"
-#include "wire/field_reader.h"
-#include "wire/in_place.h"
 
 namespace grapevine::services {
 
 using base::Result;
-
-namespace {
-
-// What of an envelope decides where it goes.
-struct OrderedEnvelope {
-  std::string channel;
-  msp::SignedData request;
-};
-
-// The sender is not authenticated yet, so the envelope is read in place.
-Result<OrderedEnvelope> ParseOrdered(const base::Bytes& message) {
-  const auto envelope = wire::ReadFlat(message);
-  const base::ByteView payload = envelope ? envelope->bytes[1] : base::ByteView();
-  GRAPEVINE_TRY(endorsement::CheckBytesBesideData(message, wire::ReadChecked(payload).bytes[2]));
-  // The fields lead through Payload and Header to ChannelHeader and SignatureHeader.
-  auto channel = Follow(payload, {{1, true}, {1}, {4}});
-  auto creator = Follow(payload, {{1, true}, {2}, {1}});
-  if (!envelope || !channel || !creator || !wire::IsUtf8(*channel)) {
-    return base::Fail(base::ErrorCode::kInvalid, "the envelope or one of its headers does not decode");
-  }
-  return OrderedEnvelope{.channel = std::move(*channel),
-                         .request = {.data = message.Slice(payload),
-                                     .identity = base::Bytes(std::move(*creator)),
-                                     .signature = message.Slice(envelope->bytes[2])}};
-}
-
-}  // namespace
 
 // One stream: the next envelope is read when the last one has its answer.
 class OrdererBroadcast::Client final : public base::StreamHandler {
@@ -63,7 +34,7 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
   Client& operator=(const Client&) = delete;
 
   void OnMessage(base::Bytes message) override {
-    auto parsed = ParseOrdered(message);
+    auto parsed = ReadOrderedEnvelope(message);
     if (!parsed && parsed.error().code == base::ErrorCode::kExhausted) {
       return Finish({.code = base::StatusCode::kResourceExhausted, .message = parsed.error().message, .details = {}});
     }
@@ -73,7 +44,8 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
       return Answer(common::SERVICE_UNAVAILABLE, "this peer is not in the channel of the envelope");
     }
     if (service_.pending_bytes_ > 0 && service_.pending_bytes_ + message.size() > service_.config_.max_pending_bytes) {
-      return Answer(common::SERVICE_UNAVAILABLE, "too many envelopes wait for their orderers here: try again later");
+      return Answer(common::SERVICE_UNAVAILABLE,
+                    fmt::format("{}envelopes wait for their orderers here: try again later", texts::kTooMany));
     }
     envelope_ = std::move(message);
     service_.pending_bytes_ += envelope_.size();
@@ -132,11 +104,13 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
     submission_.emplace(
         service_.environment_, service_.links_, relayed->channel.ordering_service(), envelope_,
         [this, name](const Result<BroadcastAnswer>& answer) {
-          if (Relayed* const now = service_.channels_.Find(name)) now->is_unreached = !answer;
+          if (Relayed* const now = service_.channels_.Find(name)) {
+            now->is_unreached = !answer && answer.error().code != base::ErrorCode::kExhausted;
+          }
           if (answer) return Answer(answer->status, answer->info);
           Answer(common::SERVICE_UNAVAILABLE, answer.error().message);
         },
-        msp::CountConsenters(*relayed->channel.config()));
+        msp::CountConsenters(*relayed->channel.config()), stream_->deadline());
   }
 
   void Answer(int status, const std::string& info) {
@@ -175,7 +149,7 @@ void OrdererBroadcast::Accept(std::unique_ptr<base::Stream> stream) {
   auto place = streams_.Take(delivery::ClientOf(stream->peer(), config_.mutual_tls), stream->peer().root_authority);
   if (!place) {
     return stream->Finish({.code = base::StatusCode::kResourceExhausted,
-                           .message = "too many envelopes at a time: try again later",
+                           .message = fmt::format("{}envelopes at a time: try again later", texts::kTooMany),
                            .details = {}});
   }
   const std::uint64_t id = next_id_++;

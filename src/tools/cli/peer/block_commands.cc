@@ -10,6 +10,7 @@
 #include "client/unknown_outcome.h"
 #include "client/user_files.h"
 #include "common/configtx.pb.h"
+#include "delivery/full_orderer.h"
 #include "msp/block.h"
 #include "orderer/ab.pb.h"
 #include "wire/field_reader.h"
@@ -64,7 +65,9 @@ Result<std::string> FetchBlock(PeerSession& session, ClientConnection& source, c
   response.ParseFromString(*answer);
   const std::string status = fmt::format("&{{{}}}", common::Status_Name(response.status()));
   session.log().Info("cli.common", "readBlock", "Expect block, but got status: " + status);
-  return Fail(ErrorCode::kNotFound, "can't read the block: {}", status);
+  const base::Error refusal{ErrorCode::kNotFound, "can't read the block: " + status};
+  if (response.status() != common::SERVICE_UNAVAILABLE || !NamesOneOrderer(session)) return std::unexpected(refusal);
+  return WithAdvice(refusal, fmt::format("The orderer delivers no blocks now: {}", delivery::kWhyDeliverIsUnavailable));
 }
 
 Result<void> RunFetch(PeerSession& session) {

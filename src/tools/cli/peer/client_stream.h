@@ -23,6 +23,8 @@ class ClientStream final : private base::StreamHandler {
   base::Result<std::string> Next(base::Duration limit);
   // Ends the stream in good order, so that the server logs no warning. Further answers are dropped.
   void Close();
+  // Returns the status with which the stream has ended, if it has.
+  const std::optional<base::Status>& end() const { return end_; }
 
  private:
   void OnMessage(base::Bytes message) override { message_ = message.ToString(); }

@@ -6,10 +6,12 @@
 
 #include "base/grpc_methods.h"
 #include "cli/peer/client_stream.h"
+#include "client/repeat_while_full.h"
 #include "client/unknown_outcome.h"
 #include "common/configtx.pb.h"
 #include "common/configuration.pb.h"
 #include "config/value.h"
+#include "delivery/full_orderer.h"
 #include "orderer/ab.pb.h"
 
 namespace grapevine::tools {
@@ -40,13 +42,20 @@ std::string FirstOrdererOf(const common::ConfigGroup& channel) {
   return by_organization.empty() ? FirstAddressIn(channel, "OrdererAddresses") : by_organization.begin()->second;
 }
 
-// Only kInvalid proves that the orderer has dropped the envelope. It may order one that it has answered with
-// SERVICE_UNAVAILABLE, as after a timeout on the way to its leader.
+// Only kInvalid and kExhausted prove that the orderer has dropped the envelope. It may order one that it has answered
+// with SERVICE_UNAVAILABLE, as after a timeout on the way to its leader.
 Result<void> ReadAcknowledgement(ClientStream& stream) {
-  GRAPEVINE_ASSIGN(const auto& answer, stream.Next(Waiter::kForever));
+  const auto answer = stream.Next(Waiter::kForever);
+  if (!answer) {
+    const auto full = delivery::FindCapacityRefusal(stream.end().value_or(base::Status()));
+    return full ? base::Wrap(*full, "the orderer has not taken the envelope") : std::unexpected(answer.error());
+  }
   orderer::BroadcastResponse response;
-  if (!response.ParseFromString(answer)) return Fail(ErrorCode::kUnavailable, "the orderer's answer cannot be read");
+  if (!response.ParseFromString(*answer)) return Fail(ErrorCode::kUnavailable, "the orderer's answer cannot be read");
   if (response.status() == common::SUCCESS) return {};
+  if (const auto full = delivery::FindCapacityRefusal(response.status(), response.info())) {
+    return base::Wrap(*full, "the orderer has not taken the envelope");
+  }
   const bool is_final = response.status() >= common::BAD_REQUEST && response.status() < common::INTERNAL_SERVER_ERROR;
   return Fail(is_final ? ErrorCode::kInvalid : ErrorCode::kUnavailable, "got unexpected status: {} -- {}",
               common::Status_Name(response.status()), response.info());
@@ -90,17 +99,25 @@ Result<Orderers> Orderers::Connect(PeerSession& session, const Endorsers& endors
 }
 
 Result<void> Orderers::Broadcast(const std::string& envelope, std::string_view if_unknown) const {
-  std::list<ClientStream> streams;
-  for (const auto& connection : orderers_) {
-    streams.emplace_back(*connection, methods::kBroadcast, envelope);
-  }
   Result<void> outcome = Fail(ErrorCode::kInvalid, "there is no orderer");
-  const auto is_refused = [&] { return !outcome && outcome.error().code == ErrorCode::kInvalid; };
-  for (ClientStream& stream : streams) {
-    Result<void> acknowledged = ReadAcknowledgement(stream);
-    stream.Close();
-    if (acknowledged || is_refused()) outcome = std::move(acknowledged);
-  }
+  const auto is_refused = [&] {
+    return !outcome && (outcome.error().code == ErrorCode::kInvalid || outcome.error().code == ErrorCode::kExhausted);
+  };
+  std::vector<ClientConnection*> to_ask;
+  for (const auto& connection : orderers_) to_ask.push_back(connection.get());
+  RepeatWhileFull(orderers_.front()->waiter(), [&] {
+    std::list<ClientStream> streams;
+    const std::vector<ClientConnection*> asked = std::exchange(to_ask, {});
+    for (ClientConnection* const orderer : asked) streams.emplace_back(*orderer, methods::kBroadcast, envelope);
+    auto orderer = asked.begin();
+    for (auto stream = streams.begin(); stream != streams.end(); ++stream, ++orderer) {
+      Result<void> acknowledged = ReadAcknowledgement(*stream);
+      stream->Close();
+      if (!acknowledged && acknowledged.error().code == ErrorCode::kExhausted) to_ask.push_back(*orderer);
+      if (acknowledged || is_refused()) outcome = std::move(acknowledged);
+    }
+    return !outcome && !to_ask.empty();
+  });
   if (outcome || is_refused()) return outcome;
   return WithAdvice(outcome.error(), if_unknown);
 }

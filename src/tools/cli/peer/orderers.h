@@ -17,8 +17,8 @@ class Orderers {
   // Asks the first peer for an orderer of the channel if --orderer is empty, and tells `logger` which one it is.
   static base::Result<Orderers> Connect(PeerSession& session, const Endorsers& endorsers, std::string_view logger);
 
-  // Sends a serialised common.Envelope to all, and succeeds if one accepts it. The error ends with `if_unknown` unless
-  // all have refused it for good.
+  // Sends a serialised common.Envelope to all, and succeeds if one accepts it. Until then, those that are full get it
+  // again. The error ends with `if_unknown` unless all have certainly dropped it.
   base::Result<void> Broadcast(const std::string& envelope, std::string_view if_unknown) const;
 
  private:

@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <utility>
 
 #include "cli/subcommands.h"
@@ -14,6 +15,7 @@
 #include "client/reconfig/rehearsal.h"
 #include "client/reconfig/signers.h"
 #include "client/remote_blocks.h"
+#include "client/repeat_while_full.h"
 #include "client/unknown_outcome.h"
 #include "delivery/orderer_endpoints.h"
 #include "dev/running_networks.h"
@@ -261,16 +263,26 @@ Result<void> ChannelAccess::Send(const std::string& envelope, bool to_all) {
   bool is_accepted = false;
   bool may_be_ordered = false;
   bool has_reached_one = false;
-  std::vector<std::string> failures;
-  for (std::size_t index = 0; index < orderers_.size() && (to_all || !is_accepted); ++index) {
-    const auto connection = DialOrderer(index);
-    const auto sent = connection ? Broadcast(**connection, envelope) : std::unexpected(connection.error());
-    is_accepted = is_accepted || sent;
-    has_reached_one = has_reached_one || connection;
-    if (sent) continue;
-    may_be_ordered = may_be_ordered || (connection && sent.error().code != ErrorCode::kInvalid);
-    failures.push_back(sent.error().message);
-  }
+  std::vector<std::string> failures(orderers_.size());
+  std::vector<std::size_t> to_ask(orderers_.size());
+  std::iota(to_ask.begin(), to_ask.end(), 0);
+  RepeatWhileFull(waiter_, [&] {
+    for (const std::size_t index : std::exchange(to_ask, {})) {
+      if (is_accepted && !to_all) break;
+      const auto connection = DialOrderer(index);
+      const auto sent = connection ? Broadcast(**connection, envelope) : std::unexpected(connection.error());
+      is_accepted = is_accepted || sent;
+      has_reached_one = has_reached_one || connection;
+      if (sent) continue;
+      failures[index] = sent.error().message;
+      if (sent.error().code == ErrorCode::kExhausted) {
+        to_ask.push_back(index);
+      } else if (connection && sent.error().code != ErrorCode::kInvalid) {
+        may_be_ordered = true;
+      }
+    }
+    return !is_accepted && !to_ask.empty();
+  });
   if (is_accepted) return {};
   if (!has_reached_one) failures.emplace_back(kOrdererAdvice);
   return Fail(may_be_ordered ? ErrorCode::kUnavailable : ErrorCode::kInvalid, "{}", fmt::join(failures, "\n"));

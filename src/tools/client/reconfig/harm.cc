@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/duration.h"
 #include "base/utc_time.h"
 #include "client/reconfig/consensus.h"
@@ -33,30 +34,6 @@ constexpr std::uint32_t kMaxGrpcBytes = 100U << 20;
 constexpr std::uint32_t kMinBftBatchBytes = 10U << 10;
 // Fabric's command line waits this long for a transaction's block by default.
 constexpr base::Duration kClientPatience = std::chrono::seconds(30);
-
-// These are the resources for which Fabric's peers read a channel's ACLs.
-constexpr std::array kAclResources = {"_lifecycle/CheckCommitReadiness",
-                                      "_lifecycle/CommitChaincodeDefinition",
-                                      "_lifecycle/QueryChaincodeDefinition",
-                                      "_lifecycle/QueryChaincodeDefinitions",
-                                      "cscc/GetChannelConfig",
-                                      "cscc/GetConfigBlock",
-                                      "event/Block",
-                                      "event/FilteredBlock",
-                                      "gateway/ChaincodeEvents",
-                                      "gateway/CommitStatus",
-                                      "lscc/ChaincodeExists",
-                                      "lscc/GetChaincodeData",
-                                      "lscc/GetCollectionsConfig",
-                                      "lscc/GetDeploymentSpec",
-                                      "lscc/GetInstantiatedChaincodes",
-                                      "peer/ChaincodeToChaincode",
-                                      "peer/Propose",
-                                      "qscc/GetBlockByHash",
-                                      "qscc/GetBlockByNumber",
-                                      "qscc/GetBlockByTxID",
-                                      "qscc/GetChainInfo",
-                                      "qscc/GetTransactionByID"};
 
 // The faults that one configuration has by itself. The update causes those that the present configuration lacks, so a
 // text has no figure that changes with every update.
@@ -210,7 +187,7 @@ class FaultFinder {
       const std::string path = reference.starts_with('/') ? reference : "/Channel/Application/" + reference;
       if (!rules_.config->policies().Has(path))
         Passing("the ACL {} refuses everybody, until `policy` adds {} or `acl` names another", resource, path);
-      if (std::ranges::count(kAclResources, resource) == 0)
+      if (base::FindAclResource(resource) == nullptr)
         Passing("peers read no ACL {}, so it protects nothing until its name is corrected", resource);
     }
   }
