@@ -14,37 +14,18 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-// Compares the rows that a range query gives now with those that the transaction saw.
-class RowComparison {
- public:
-  virtual ~RowComparison() = default;
-  // False if the outcome is clear.
-  virtual bool Add(ByteView key, const Version& version) = 0;
-  // Returns whether all rows were the same. Call it after the last row, unless Add has returned false.
-  virtual bool Finish() = 0;
-  // Tells why the protocol does not define the outcome; empty if it does.
-  const char* undefined() const { return undefined_; }
+// Each comparison gets the rows that a range query gives now, and compares them with those that the transaction saw.
+// Add returns false as soon as they differ. Otherwise Finish says after the last row whether all were the same.
 
- protected:
-  bool Undefined(const char* why) {
-    undefined_ = why;
-    return false;
-  }
-
- private:
-  const char* undefined_ = "";
-};
-
-class RawComparison final : public RowComparison {
+class RawComparison {
  public:
   explicit RawComparison(const std::vector<KeyRead>& seen) : seen_(seen) {}
 
-  bool Add(ByteView key, const Version& version) override {
+  bool Add(ByteView key, const Version& version) {
     if (next_ == seen_.size() || seen_[next_].key != key) return false;
-    const auto& seen = seen_[next_++].version;
-    return seen ? *seen == version : Undefined("a row of a range query has no version");
+    return seen_[next_++].version.value_or(Version()) == version;
   }
-  bool Finish() override { return next_ == seen_.size(); }
+  bool Finish() const { return next_ == seen_.size(); }
 
  private:
   const std::vector<KeyRead>& seen_;
@@ -52,18 +33,20 @@ class RawComparison final : public RowComparison {
 };
 
 // Ends at the first node that differs, so that a long range costs no more than what is still the same.
-class SummaryComparison final : public RowComparison {
+class SummaryComparison {
  public:
   explicit SummaryComparison(const MerkleSummary& seen) : seen_(seen), tree_(seen.max_degree) {}
 
-  bool Add(ByteView key, const Version& version) override {
+  Result<bool> Add(ByteView key, const Version& version) {
     if (!tree_.Add(key, version) || tree_.level() < seen_.max_level || tree_.hashes().size() == same_) return true;
     if (tree_.hashes().size() > seen_.hashes.size()) return false;
-    if (tree_.hashes().size() < same_) return Undefined("a range has outgrown the summary of a range query");
+    if (tree_.hashes().size() < same_) {
+      return Fail(ErrorCode::kInvalid, "a range has outgrown the summary of a range query");
+    }
     const std::size_t index = same_++;
     return tree_.hashes()[index] == seen_.hashes[index];
   }
-  bool Finish() override {
+  bool Finish() {
     tree_.Finish();
     const auto& hashes = tree_.hashes();
     return !hashes.empty() && tree_.level() == seen_.max_level &&
@@ -133,9 +116,7 @@ class ReadChecker {
 
   Result<bool> SameRanges(ByteView name_space, const std::vector<RangeQuery>& queries) const {
     for (const RangeQuery& query : queries) {
-      if (query.summary && query.summary->max_degree < MerkleTree::kMinDegree) {
-        return Fail(ErrorCode::kInvalid, "the summary of a range query has the degree {}", query.summary->max_degree);
-      }
+      if (query.summary && query.summary->max_degree < MerkleTree::kMinDegree) return false;
       const auto same = query.summary ? SameRows(name_space, query, SummaryComparison(*query.summary))
                                       : SameRows(name_space, query, RawComparison(query.rows));
       if (!same || !*same) return same;
@@ -148,18 +129,18 @@ class ReadChecker {
   Result<bool> SameRows(ByteView name_space, const RangeQuery& query, Comparison comparison) const {
     const auto found = batch_.find(name_space);
     const KeyChanges* changes = found == batch_.end() ? nullptr : &found->second.keys;
-    bool clear = false;
+    Result<bool> is_same = true;
     const auto add = [&](ByteView key, const StoredValue& value) {
-      clear = !comparison.Add(key, value.version);
-      return !clear;
+      is_same = comparison.Add(key, value.version);
+      return is_same.value_or(false);
     };
     GRAPEVINE_TRY(ScanChanged(state_, changes, name_space, query.start_key, query.end_key, add));
-    if (!clear && !query.exhausted) {
+    if (is_same.value_or(false) && !query.exhausted) {
       GRAPEVINE_ASSIGN(const auto& last, Latest(changes, name_space, query.end_key));
       if (last) add(query.end_key, *last);
     }
-    if (*comparison.undefined() != '\0') return Fail(ErrorCode::kInvalid, "{}", comparison.undefined());
-    return !clear && comparison.Finish();
+    if (!is_same || !*is_same) return is_same;
+    return comparison.Finish();
   }
 
   Result<std::optional<StoredValue>> Latest(const KeyChanges* changes, ByteView name_space, ByteView key) const {

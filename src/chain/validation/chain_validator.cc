@@ -12,6 +12,7 @@
 #include "validation/ambiguous_hash.h"
 #include "validation/endorsement_validator.h"
 #include "validation/legacy_validator.h"
+#include "validation/unverified_signers.h"
 
 namespace grapevine::validation {
 
@@ -27,6 +28,11 @@ bool WritesTo(const state::NamespaceSet& set) {
   return std::ranges::any_of(set.collections, [](const state::CollectionSet& collection) {
     return !collection.writes.empty() || !collection.metadata_writes.empty();
   });
+}
+
+bool SetsKeyPolicies(const state::NamespaceSet& set) {
+  const auto sets_any = [](const auto& part) { return !part.metadata_writes.empty(); };
+  return sets_any(set) || std::ranges::any_of(set.collections, sets_any);
 }
 
 // Marks duplicates: among valid transactions with the same id only the first one counts.
@@ -152,13 +158,11 @@ Result<void> ChainValidator::ValidateTransaction(Step& step, std::size_t index) 
       return Fail(ErrorCode::kInvalid, "{}; only a Fabric peer can validate this channel further",
                   signers.idemix_problem);
     }
+    GRAPEVINE_TRY(CheckCreatorIsVerified(step.prepared.signers[index]));
     code = Code::kBadCreatorSignature;
     return {};
   }
   if (transaction.form != Code::kValid && transaction.stage != Transaction::Stage::kContent) {
-    if (transaction.form_is_undefined) {
-      return Fail(ErrorCode::kInvalid, "it lacks a part without which the protocol does not define its outcome");
-    }
     code = transaction.form;
     return {};
   }
@@ -190,21 +194,34 @@ Result<msp::ChannelConfigPtr> ChainValidator::NextConfiguration(const Transactio
 Result<Code> ChainValidator::ValidateEndorserTransaction(Step& step, std::size_t index) {
   const Transaction& transaction = step.prepared.block.transactions[index];
   GRAPEVINE_ASSIGN(const auto& known, find_id_(transaction.id, position_.height));
-  if (known) {
-    step.endorsements.NoteDuplicate(index);
-    return Code::kDuplicateId;
-  }
+  if (known) return Code::kDuplicateId;
   if (transaction.form != Code::kValid) return transaction.form;
   if (rules_ < Rules::kV2_0) return step.legacy.Validate(index);
   const ByteView invoked = transaction.chaincode->name;
-  const auto code = ValidateNamespace(step, index, invoked);
-  if (!code || *code != Code::kValid) return code;
+  GRAPEVINE_ASSIGN(Code code, ValidateNamespace(step, index, invoked));
   for (const state::NamespaceSet& set : transaction.results->namespaces) {
     if (set.name == invoked || !WritesTo(set)) continue;
-    const auto other = ValidateNamespace(step, index, set.name);
-    if (!other || *other != Code::kValid) return other;
+    if (code == Code::kValid) {
+      GRAPEVINE_ASSIGN(code, ValidateNamespace(step, index, set.name));
+    } else if (code == Code::kEndorsementPolicyFailure) {
+      GRAPEVINE_TRY(WeighPolicyChanges(step, index, set));
+    }
   }
-  return Code::kValid;
+  if (code == Code::kValid) {
+    GRAPEVINE_TRY(step.endorsements.CheckDetermined(index));
+  }
+  return code;
+}
+
+// Looks at a further namespace of a transaction that has failed a policy. Fabric visits the namespaces in a random
+// order and ends at the first refusal, so a change of a key's policy is certain not to count only if it is refused too.
+Result<void> ChainValidator::WeighPolicyChanges(Step& step, std::size_t index, const state::NamespaceSet& set) {
+  if (!SetsKeyPolicies(set)) return {};
+  step.endorsements.NoteRefusal(index);
+  const auto code = ValidateNamespace(step, index, set.name);
+  if (!code && code.error().code != ErrorCode::kInvalid) return std::unexpected(code.error());
+  if (!code || *code == Code::kValid) step.endorsements.NoteUndetermined(index, set.name);
+  return {};
 }
 
 Result<Code> ChainValidator::ValidateNamespace(Step& step, std::size_t index, ByteView name_space) {
@@ -219,7 +236,7 @@ Result<Code> ChainValidator::ValidateNamespace(Step& step, std::size_t index, By
       return Fail(ErrorCode::kInvalid, "chaincode '{}' is validated by the plugin '{}', which is not here", name_space,
                   definition->plugin);
     }
-    GRAPEVINE_ASSIGN(policy, policies_->Application(definition->policy));
+    policy = policies_->Application(definition->policy);
   }
   GRAPEVINE_ASSIGN(const auto& may_write, step.endorsements.MayWrite(index, name_space, *definition, policy));
   return may_write ? Code::kValid : Code::kEndorsementPolicyFailure;

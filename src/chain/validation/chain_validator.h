@@ -81,6 +81,7 @@ class ChainValidator {
   base::Result<msp::ChannelConfigPtr> NextConfiguration(const Transaction& transaction) const;
   base::Result<void> ValidateTransaction(Step& step, std::size_t index);
   base::Result<Code> ValidateEndorserTransaction(Step& step, std::size_t index);
+  base::Result<void> WeighPolicyChanges(Step& step, std::size_t index, const state::NamespaceSet& set);
   base::Result<Code> ValidateNamespace(Step& step, std::size_t index, base::ByteView name_space);
   base::Result<void> CheckCollections(const ParsedBlock& block);
   base::Result<state::BlockChanges> Apply(const ParsedBlock& block, const std::vector<Code>& codes);

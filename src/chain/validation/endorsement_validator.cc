@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "validation/anonymous_signers.h"
+#include "validation/unverified_signers.h"
 
 namespace grapevine::validation {
 
@@ -25,11 +26,13 @@ struct EndorsementValidator::Question {
   PolicyFailure::Kind owner = PolicyFailure::Kind::kChaincode;
   ByteView collection = {};
   ByteView key = {};
+  Permission permission = {};
 
   // Each policy is asked once.
   Result<bool> Satisfies(const msp::PolicyPtr& asked) {
     if (std::ranges::find(satisfied, asked) != satisfied.end()) return true;
     GRAPEVINE_TRY(CheckDecided(*asked, manager, signers));
+    GRAPEVINE_TRY(CheckNeedsNoUnverified(*asked, manager, signers));
     if (!asked->EvaluateSigners(signers.endorsers)) return false;
     satisfied.push_back(asked);
     return true;
@@ -38,20 +41,9 @@ struct EndorsementValidator::Question {
 
 EndorsementValidator::EndorsementValidator(const PreparedBlock& block, Rules rules, const state::StateReader& state,
                                            PolicyResolver& policies)
-    : block_(block),
-      rules_(rules),
-      state_(state),
-      policies_(policies),
-      answers_(block.signers.size()),
-      first_without_action_(block.signers.size()),
-      first_undecodable_(block.signers.size()) {
+    : block_(block), rules_(rules), state_(state), policies_(policies), permissions_(block.signers.size()) {
   if (rules < Rules::kV1_3) return;
-  for (std::size_t i = 0; i < answers_.size(); ++i) {
-    const ActionState action = block.block.transactions[i].action;
-    if (action == ActionState::kMissing) first_without_action_ = std::min(first_without_action_, i);
-    if (action == ActionState::kUndecodable) first_undecodable_ = std::min(first_undecodable_, i);
-    NoteMetadataWrites(i);
-  }
+  for (std::size_t i = 0; i < permissions_.size(); ++i) NoteMetadataWrites(i);
 }
 
 void EndorsementValidator::NoteMetadataWrites(std::size_t transaction) {
@@ -70,18 +62,30 @@ void EndorsementValidator::NoteMetadataWrites(std::size_t transaction) {
 
 Result<bool> EndorsementValidator::MayWrite(std::size_t transaction, ByteView name_space,
                                             const ChaincodeDefinition& definition, const msp::PolicyPtr& policy) {
-  if (first_without_action_ < transaction) {
-    return Fail(ErrorCode::kInvalid, "it follows transaction {}, which has no action", first_without_action_);
-  }
   Question question{
       transaction, name_space, definition, policy, block_.signers[transaction], block_.config->msp_manager()};
   const auto answer = Answer(question);
-  if (answer) answers_[transaction].emplace(name_space, *answer);
-  if (answer && !*answer) {
+  if (answer && *answer) permissions_[transaction].emplace(name_space, question.permission);
+  if (answer && !*answer && refused_ != transaction) {
     failures_.push_back({transaction, question.owner, std::string(name_space), std::string(question.collection),
                          std::string(question.key)});
   }
   return answer;
+}
+
+Result<void> EndorsementValidator::CheckDetermined(std::size_t transaction) const {
+  for (const auto& [name_space, permission] : permissions_[transaction]) {
+    if (!permission.doubt) continue;
+    return Fail(ErrorCode::kInvalid,
+                "it writes a key of '{}' whose policy transaction {} changes, which was refused for another chaincode: "
+                "the protocol does not define whether that change counts",
+                name_space, *permission.doubt);
+  }
+  return {};
+}
+
+void EndorsementValidator::NoteUndetermined(std::size_t transaction, ByteView name_space) {
+  permissions_[transaction][name_space].doubt = transaction;
 }
 
 Result<bool> EndorsementValidator::Answer(Question& question) {
@@ -114,46 +118,33 @@ Result<bool> EndorsementValidator::Answer(Question& question) {
 }
 
 Result<bool> EndorsementValidator::MayWriteKey(Question& question, ByteView collection, ByteView key) {
-  if (first_undecodable_ < question.transaction) {
-    return Fail(ErrorCode::kInvalid, "it writes after transaction {}, which does not decode", first_undecodable_);
-  }
   question.collection = collection;
   question.key = key;
   question.owner = PolicyFailure::Kind::kChangedKey;
-  GRAPEVINE_ASSIGN(const auto& changed, HasNewPolicy(question, collection, key));
-  if (changed) return false;
+  if (HasNewPolicy(question, collection, key)) return false;
   GRAPEVINE_ASSIGN(const auto& own_policy, PolicyOfKey(question.name_space, collection, key));
   if (!own_policy.empty()) {
-    if (rules_ >= Rules::kV2_0 && !msp::IsSignaturePolicy(own_policy)) {
-      return Fail(ErrorCode::kInvalid, "it writes a key whose own policy does not decode");
-    }
     question.owner = PolicyFailure::Kind::kKey;
     return question.Satisfies(policies_.Signature(own_policy));
   }
   question.owner = PolicyFailure::Kind::kChaincode;
   if (collection.empty() || rules_ < Rules::kV2_0) return question.Satisfies(question.policy);
-  GRAPEVINE_ASSIGN(const auto& policy, PolicyOfCollection(question, collection));
+  const msp::PolicyPtr policy = PolicyOfCollection(question, collection);
   if (policy != nullptr) question.owner = PolicyFailure::Kind::kCollection;
   return question.Satisfies(policy != nullptr ? policy : question.policy);
 }
 
-Result<bool> EndorsementValidator::HasNewPolicy(const Question& question, ByteView collection, ByteView key) const {
+bool EndorsementValidator::HasNewPolicy(Question& question, ByteView collection, ByteView key) const {
   const auto writers = metadata_writes_.find({question.name_space, collection, key});
   if (writers == metadata_writes_.end()) return false;
-  bool changed = false;
   for (const std::size_t writer : writers->second) {
     if (writer >= question.transaction) break;
-    if (duplicates_.contains(writer)) continue;
-    const auto answer = answers_[writer].find(question.name_space);
-    if (answer == answers_[writer].end()) {
-      return Fail(ErrorCode::kInvalid,
-                  "it writes a key whose policy transaction {} changes, which was refused before its endorsements "
-                  "were looked at",
-                  writer);
-    }
-    changed = changed || answer->second;
+    const auto permission = permissions_[writer].find(question.name_space);
+    if (permission == permissions_[writer].end()) continue;
+    if (!permission->second.doubt) return true;
+    question.permission = permission->second;
   }
-  return changed;
+  return false;
 }
 
 Result<std::string> EndorsementValidator::PolicyOfKey(ByteView name_space, ByteView collection, ByteView key) const {
@@ -163,7 +154,7 @@ Result<std::string> EndorsementValidator::PolicyOfKey(ByteView name_space, ByteV
   return KeyPolicyIn(*metadata);
 }
 
-Result<msp::PolicyPtr> EndorsementValidator::PolicyOfCollection(const Question& question, ByteView collection) {
+msp::PolicyPtr EndorsementValidator::PolicyOfCollection(const Question& question, ByteView collection) {
   if (question.definition.is_legacy) return nullptr;
   if (collection.starts_with(kImplicitCollectionPrefix)) {
     return policies_.ImplicitCollection(std::string(collection.substr(kImplicitCollectionPrefix.size())));

@@ -140,8 +140,8 @@ class DeploymentValidator {
     CollectionConfigPackage collections;
     if (!Parse(invocation.collections(), collections)) return false;
     if (rules_.rules < Rules::kV1_2) return true;
-    const auto good = AreGood(collections);
-    if (!good || !*good || !invocation.is_upgrade() || !stored) return good;
+    if (!AreGood(collections)) return false;
+    if (!invocation.is_upgrade() || !stored) return true;
     CollectionConfigPackage before;
     if (!Parse(stored->value, before)) {
       return base::Fail(base::ErrorCode::kInvalid, "the collections in '{}' of lscc do not decode", key);
@@ -149,7 +149,7 @@ class DeploymentValidator {
     return Keeps(collections, before);
   }
 
-  static Result<bool> AreGood(const CollectionConfigPackage& collections) {
+  static bool AreGood(const CollectionConfigPackage& collections) {
     std::set<std::string> names;
     for (const auto& config : collections.config()) {
       const StaticCollectionConfig& collection = config.static_collection_config();
@@ -157,9 +157,6 @@ class DeploymentValidator {
           !names.insert(collection.name()).second || collection.required_peer_count() < 0 ||
           collection.maximum_peer_count() < collection.required_peer_count()) {
         return false;
-      }
-      if (!collection.member_orgs_policy().has_signature_policy()) {
-        return base::Fail(base::ErrorCode::kInvalid, "it deploys collection '{}' without members", collection.name());
       }
       if (!IsDisjunction(collection.member_orgs_policy().signature_policy().rule())) return false;
     }

@@ -10,7 +10,6 @@ namespace grapevine::validation {
 namespace {
 
 using base::ByteView;
-using base::Result;
 using msp::PolicyPtr;
 
 constexpr ByteView kChannelPath = "/Channel";
@@ -48,13 +47,12 @@ const PolicyPtr& PolicyResolver::Remember(Known& known, ByteView policy, PolicyP
   return known.insert_or_assign(std::string(policy), std::move(made)).first->second;
 }
 
-Result<PolicyPtr> PolicyResolver::Application(ByteView policy) {
+PolicyPtr PolicyResolver::Application(ByteView policy) {
   if (const auto known = application_.find(policy); known != application_.end()) return known->second;
-  GRAPEVINE_ASSIGN(auto&& made, MakeApplication(policy));
-  return Remember(application_, policy, std::move(made));
+  return Remember(application_, policy, MakeApplication(policy));
 }
 
-Result<PolicyPtr> PolicyResolver::MakeApplication(ByteView policy) {
+PolicyPtr PolicyResolver::MakeApplication(ByteView policy) {
   ApplicationPolicy parsed;
   if (!ReadApplicationPolicy(policy, parsed)) return msp::MakeRejectingPolicy("that decodes");
   if (parsed.signature_policy) return Signature(*parsed.signature_policy);
@@ -70,15 +68,10 @@ PolicyPtr PolicyResolver::Signature(ByteView policy) {
                   made ? std::move(*made) : msp::MakeRejectingPolicy("that can be used: " + made.error().message));
 }
 
-Result<PolicyPtr> PolicyResolver::Reference(ByteView reference) const {
-  ByteView relative = reference;
-  if (reference.starts_with(kChannelPath)) {
-    if (reference == kChannelPath) {
-      return base::Fail(base::ErrorCode::kInvalid,
-                        "a policy refers to '{}': the protocol does not define what that means", reference);
-    }
-    relative = reference.substr(kChannelPath.size() + 1);  // whatever character separates them
-  }
+PolicyPtr PolicyResolver::Reference(ByteView reference) const {
+  if (reference == kChannelPath) return msp::MakeRejectingPolicy(std::string(reference));
+  // Any character may separate the channel's path from the rest.
+  const ByteView relative = reference.substr(reference.starts_with(kChannelPath) ? kChannelPath.size() + 1 : 0);
   return config_->policies().Get(std::string(kChannelPath) + "/" + std::string(relative));
 }
 

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/result.h"
 #include "msp/channel_config.h"
 #include "msp/policy.h"
 
@@ -31,8 +30,7 @@ class PolicyResolver {
       : config_(std::move(config)), versions_(versions) {}
 
   // A serialised common.ApplicationPolicy: a signature policy, or a reference to a policy of the configuration.
-  // kInvalid: the protocol does not define what it means.
-  base::Result<msp::PolicyPtr> Application(base::ByteView policy);
+  msp::PolicyPtr Application(base::ByteView policy);
   // A serialised common.SignaturePolicyEnvelope.
   msp::PolicyPtr Signature(base::ByteView policy);
   // Returns the policy that any member of `count` of these organisations satisfies together.
@@ -56,8 +54,8 @@ class PolicyResolver {
   static constexpr std::size_t kMaxKnown = 10'000;
 
   static const msp::PolicyPtr& Remember(Known& known, base::ByteView policy, msp::PolicyPtr made);
-  base::Result<msp::PolicyPtr> MakeApplication(base::ByteView policy);
-  base::Result<msp::PolicyPtr> Reference(base::ByteView reference) const;
+  msp::PolicyPtr MakeApplication(base::ByteView policy);
+  msp::PolicyPtr Reference(base::ByteView reference) const;
 
   msp::ChannelConfigPtr config_;
   msp::PolicyVersions versions_;

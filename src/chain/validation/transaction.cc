@@ -100,11 +100,10 @@ bool ReadEndorsement(ByteView message, Endorsement& endorsement) {
 }
 
 // peer.ChaincodeActionPayload
-bool ReadActionPayload(ByteView message, Transaction& transaction, bool& has_action) {
+bool ReadActionPayload(ByteView message, Transaction& transaction) {
   return ReadFields(message, [&](const Field& field) {
     if (field.IsBytes(1)) transaction.proposal = field.bytes;
     if (!field.IsBytes(2)) return true;
-    has_action = true;
     return ReadFields(field.bytes, [&](const Field& part) {
       if (part.IsBytes(1)) transaction.response = part.bytes;
       if (part.IsBytes(2)) return ReadEndorsement(part.bytes, transaction.endorsements.emplace_back());
@@ -179,16 +178,16 @@ class TransactionParser {
 
   TransactionOutline Outline(ByteView envelope) {
     ReadHeaders(envelope);
-    const bool has_results = parsed_.type != ::common::CONFIG && ReadAction() == ActionState::kComplete;
+    const bool has_results = parsed_.type != ::common::CONFIG && ReadAction();
     return {.channel_header = parsed_.channel_header, .id = parsed_.id, .results = has_results ? results_ : ByteView()};
   }
 
  private:
   void Decode(ByteView envelope) {
     if (const Code code = ReadHeaders(envelope); code != Code::kValid) Break(code, Transaction::Stage::kHeaders);
-    // Others of the block depend on what it writes, whatever else is wrong with it.
-    if (parsed_.type != ::common::CONFIG) parsed_.action = ReadAction();
-    if (parsed_.action == ActionState::kComplete) {
+    // Its private data is handled whatever else is wrong with it.
+    action_decodes_ = parsed_.type != ::common::CONFIG && ReadAction();
+    if (action_decodes_) {
       if (auto set = state::ParseReadWriteSet(results_)) parsed_.results = std::move(*set);
     }
   }
@@ -203,7 +202,6 @@ class TransactionParser {
     Headers headers;
     if (!ReadPayload(parsed_.payload, parsed_, headers)) return Code::kBadPayload;
     payload_is_known_ = true;
-    parsed_.form_is_undefined = !headers.present;
     if (!headers.present) return Code::kBadCommonHeader;
     const bool has_channel_header = ReadChannelHeader(headers.channel, parsed_);
     SignatureHeader signature_header;
@@ -217,27 +215,21 @@ class TransactionParser {
     return good ? Code::kValid : Code::kBadCommonHeader;
   }
 
-  ActionState ReadAction() {
-    if (!payload_is_known_ || !ReadActions(parsed_.data, actions_)) return ActionState::kUndecodable;
-    if (actions_.count == 0) return ActionState::kMissing;
-    payload_decodes_ = ReadActionPayload(actions_.payload, parsed_, has_action_);
-    if (!payload_decodes_) return ActionState::kUndecodable;
-    if (!has_action_) return ActionState::kMissing;
-    response_decodes_ = ReadProposalResponse(parsed_.response, response_);
-    if (!response_decodes_) return ActionState::kUndecodable;
-    if (!ReadChaincodeAction(response_.extension, parsed_, results_)) return ActionState::kUndecodable;
-    return ActionState::kComplete;
+  // Returns whether there is an action that decodes down to the chaincode's.
+  bool ReadAction() {
+    response_decodes_ = payload_is_known_ && ReadActions(parsed_.data, actions_) &&
+                        ReadActionPayload(actions_.payload, parsed_) && !parsed_.response.empty() &&
+                        ReadProposalResponse(parsed_.response, response_);
+    return response_decodes_ && ReadChaincodeAction(response_.extension, parsed_, results_);
   }
 
   Code CheckProposal() {
     if (parsed_.id != ComputeTransactionId(parsed_.nonce, parsed_.creator)) return Code::kBadProposalId;
     SignatureHeader header;
     if (actions_.count != 1 || !ReadSignatureHeader(actions_.header, header) || header.nonce.empty() ||
-        header.creator.empty() || !payload_decodes_) {
+        header.creator.empty() || !response_decodes_ || parsed_.proposal.empty()) {
       return Code::kInvalidEndorserTransaction;
     }
-    parsed_.form_is_undefined = !has_action_;
-    if (!has_action_ || !response_decodes_ || parsed_.proposal.empty()) return Code::kInvalidEndorserTransaction;
     const crypto::Digest hash = crypto::Sha256({parsed_.channel_header, actions_.header, parsed_.proposal});
     return hash.view() == response_.proposal_hash ? Code::kValid : Code::kInvalidEndorserTransaction;
   }
@@ -248,7 +240,7 @@ class TransactionParser {
       return !field.IsBytes(2) || ReadChaincodeId(field.bytes, invoked);
     });
     if (!extension) return Code::kBadHeaderExtension;
-    if (response_.extension.empty() || parsed_.action != ActionState::kComplete) return Code::kBadResponsePayload;
+    if (response_.extension.empty() || !action_decodes_) return Code::kBadResponsePayload;
     if (!parsed_.results) return Code::kBadReadWriteSet;
     if (!invoked || !parsed_.chaincode) return Code::kInvalidOtherReason;
     if (invoked->name.empty() || invoked->name != parsed_.chaincode->name || parsed_.chaincode->version.empty()) {
@@ -274,9 +266,8 @@ class TransactionParser {
   ProposalResponse response_;
   ByteView results_;
   bool payload_is_known_ = false;
-  bool payload_decodes_ = false;  // the action's payload
-  bool has_action_ = false;
   bool response_decodes_ = false;
+  bool action_decodes_ = false;
 };
 
 }  // namespace

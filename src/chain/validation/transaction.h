@@ -32,13 +32,6 @@ struct ChaincodeEvent {
   base::ByteView payload;
 };
 
-// How far the action of a transaction can be followed. Others of its block depend on what it writes.
-enum class ActionState : std::uint8_t {
-  kComplete,     // down to the chaincode's action
-  kMissing,      // there is none, or it has no content
-  kUndecodable,  // some part on the way does not decode
-};
-
 struct Transaction {
   // The envelope: `signature` of `creator` covers `payload`.
   base::ByteView payload;
@@ -57,7 +50,6 @@ struct Transaction {
   base::ByteView data;  // a common.ConfigEnvelope in a configuration transaction
 
   // The action, as far as it can be followed.
-  ActionState action = ActionState::kMissing;
   base::ByteView proposal;  // peer.ChaincodeProposalPayload
   base::ByteView response;  // peer.ProposalResponsePayload, what endorsers sign
   std::vector<Endorsement> endorsements;
@@ -72,8 +64,6 @@ struct Transaction {
     kId,       // before its id is looked up in the ledger
     kContent,  // after that
   } stage = Stage::kContent;
-  // The protocol does not define what becomes of a transaction that breaks this rule and none before it.
-  bool form_is_undefined = false;
 };
 
 // The rules that hold for transactions, by the capabilities of a channel's application group. Each implies those

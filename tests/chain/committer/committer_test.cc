@@ -359,22 +359,44 @@ TEST(CommitterTest, BuildsTheStateOfAnotherChainAnew) {
   }
 }
 
+// Returns block 5 of the chain "state" with this transaction in place of its own.
+base::Bytes FifthBlockWith(base::ByteView transaction) {
+  auto view = ledger::ParseBlock(testing::Golden("state").blocks()[5]).value();
+  view.transactions = {transaction};
+  const crypto::Digest data_hash = view.DataHash();
+  view.header.data_hash = data_hash.view();
+  return base::Bytes(ledger::SerializeBlock(view));
+}
+
+// A release that stops at this block leaves it stored, and the state before it.
+TEST(CommitterTest, GoesOnAtTheBlockWhereAnEarlierReleaseHasStopped) {
+  CommitterWorld world("state");
+  world.Start();
+  world.committer->HoldAt(5);
+  world.Commit(5);
+  world.CommitNext(FifthBlockWith(base::ByteView("\x0a\x02\x12\x00", 4)));  // This payload has no headers.
+  world.Run();
+  ASSERT_EQ(world.committer->height(), 5U);
+  world.Start();
+  world.Run();
+  EXPECT_EQ(world.committer->height(), 6U);
+  EXPECT_THAT(world.committer->status().codes.transactions,
+              ::testing::ElementsAre(::testing::Pair("BAD_COMMON_HEADER", 1)));
+}
+
 TEST(CommitterTest, StopsWhereTheOutcomeIsNotDefined) {
   CommitterWorld world("state");
   world.Start();
   world.Commit(5);
   ASSERT_TRUE(world.Reaches(5));
-  auto view = ledger::ParseBlock(world.golden->blocks()[5]).value();
-  view.transactions = {base::ByteView("\x0a\x02\x12\x00", 4)};  // a payload without headers
-  const crypto::Digest data_hash = view.DataHash();
-  view.header.data_hash = data_hash.view();
-  world.CommitNext(base::Bytes(ledger::SerializeBlock(view)));
+  // This transaction of another chain writes to a collection that does not exist here.
+  world.CommitNext(FifthBlockWith(ledger::ParseBlock(testing::Golden("policies").blocks()[12])->transactions[6]));
   world.Run();
   EXPECT_EQ(world.ledger->height(), 6U);
   EXPECT_EQ(world.committer->height(), 5U);
   const CommitterStatus status = world.committer->status();
   EXPECT_EQ(status.state, CommitterState::kStopped);
-  EXPECT_THAT(status.reason, HasSubstr("from block 5 on: block 5, transaction 0"));
+  EXPECT_THAT(status.reason, HasSubstr("from block 5 on: block 5: transaction 0"));
   EXPECT_TRUE(world.committer->blocks().Read(4));
   EXPECT_EQ(world.metrics.Snapshot().at("grapevine_judgement_trouble{channel=\"mychannel\"}"), 1);
 }

@@ -313,22 +313,28 @@ TEST_F(LongRange, HasNoDefinedOutcomeWhereTheProtocolHasNone) {
   AddRows(1);
   ASSERT_FALSE(Check());
   EXPECT_EQ(Check().error().code, base::ErrorCode::kInvalid);
-  See();
-  summary().max_degree = 1;
-  ASSERT_FALSE(Check());
-  EXPECT_EQ(Check().error().code, base::ErrorCode::kInvalid);
 }
 
-TEST(RawRange, RowsHaveVersions) {
-  const MemoryState state = Committed();
+TEST_F(LongRange, IsAPhantomIfItsDegreeMakesNoTree) {
+  AddRows(60);
+  See();
+  for (const std::uint32_t degree : {0U, 1U}) {
+    summary().max_degree = degree;
+    EXPECT_EQ(Check(), kPhantomReadConflict);
+  }
+}
+
+TEST(RawRange, ARowWithoutVersionHasThatOfTheGenesisBlock) {
+  MemoryState state = Committed();
   ReadWriteSet set;
   set.namespaces.emplace_back().name = "n";
   set.namespaces[0].range_queries.push_back(
       {.start_key = "a", .end_key = "b", .exhausted = true, .rows = {{"a", {}}}, .summary = {}});
-  ASSERT_FALSE(CheckReads(set, state, {}));
-  EXPECT_EQ(CheckReads(set, state, {}).error().code, base::ErrorCode::kInvalid);
-  set.namespaces[0].range_queries[0].rows[0].key = "b";
   EXPECT_EQ(CheckReads(set, state, {}), kPhantomReadConflict);
+  BlockChanges genesis;
+  genesis.updates["n"].keys.Set("a", {{}, "value", {}});
+  state.Apply(genesis);
+  EXPECT_EQ(CheckReads(set, state, {}), kValid);
 }
 
 }  // namespace

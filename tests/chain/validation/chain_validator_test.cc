@@ -78,40 +78,61 @@ TEST_F(ChainValidatorTest, RefusesOtherChannels) {
   EXPECT_THAT(Codes({channel_.Make(other)}), ElementsAre(4));
 }
 
-TEST_F(ChainValidatorTest, StopsAtATransactionWithoutHeader) {
-  EXPECT_THAT(Undefined({std::string("\x0a\x02\x12\x00", 4)}), HasSubstr("does not define"));
+TEST_F(ChainValidatorTest, RefusesATransactionWithoutHeader) {
+  EXPECT_THAT(Codes({std::string("\x0a\x02\x12\x00", 4), channel_.Make(Good().Write("a"))}), ElementsAre(3, 0));
 }
 
-TEST_F(ChainValidatorTest, StopsAtAnActionWithoutContent) {
-  Draft empty = Good();
-  empty.change_action = [](protos::ChaincodeActionPayload& payload) { payload.clear_action(); };
-  EXPECT_THAT(Undefined({channel_.Make(empty)}), HasSubstr("block 1, transaction 0: it lacks a part"));
+TEST_F(ChainValidatorTest, AMalformedTransactionLeavesTheRestOfItsBlockAlone) {
+  std::vector<Draft> drafts(5, Good().SetPolicy("a", AnyMemberOf({"Org2MSP"})));
+  drafts[0].change_action = [](protos::ChaincodeActionPayload& payload) { payload.clear_action(); };
+  drafts[1].change_transaction = [](protos::Transaction& transaction) { transaction.clear_actions(); };
+  drafts[2].change_transaction = [](protos::Transaction& one) { one.mutable_actions(0)->set_payload("x"); };
+  drafts[3].change_transaction = [](protos::Transaction& one) { one.mutable_actions(0)->clear_payload(); };
+  drafts[4].change_transaction = [](protos::Transaction& one) { one.mutable_actions(0)->clear_header(); };
+  for (const Draft& draft : drafts) {
+    EXPECT_THAT(Codes({channel_.Make(draft), channel_.Make(Good().Write("a"))}), ElementsAre(5, 0));
+  }
+  Draft message = Good().SetPolicy("a", AnyMemberOf({"Org2MSP"}));
+  message.change_header = [](common::ChannelHeader& header) { header.set_type(common::MESSAGE); };
+  EXPECT_THAT(Codes({channel_.Make(message), channel_.Make(Good().Write("a"))}), ElementsAre(3, 0));
 }
 
-TEST_F(ChainValidatorTest, StopsAtWhatFollowsATransactionWithoutAction) {
-  Draft none = Good();
-  none.change_transaction = [](protos::Transaction& transaction) { transaction.clear_actions(); };
-  const std::string without = channel_.Make(none);
-  EXPECT_THAT(Undefined({without, channel_.Make(Good())}), HasSubstr("transaction 1: it follows transaction 0"));
-  EXPECT_THAT(Codes({channel_.Make(Good()), without}), ElementsAre(0, 5));
+TEST_F(ChainValidatorTest, APolicyThatIsRefusedInItsOwnNamespaceDoesNotCount) {
+  channel_.Define("strict", AsApplicationPolicy(AnyMemberOf({"Org2MSP"})));
+  Draft unendorsed = Draft().SetPolicy("k", AnyMemberOf({"Org2MSP"}));
+  for (const auto& [invoked, code] : {std::pair("any", 10), {"strict", 10}, {"unknown", 25}}) {
+    unendorsed.chaincode = invoked;
+    EXPECT_THAT(Codes({channel_.Make(unendorsed), channel_.Make(Good().Write("k"))}), ElementsAre(code, 0));
+  }
 }
 
-TEST_F(ChainValidatorTest, StopsAtAWriteBehindSomethingUndecodable) {
-  Draft garbage = Good();
-  garbage.change_transaction = [](protos::Transaction& transaction) {
-    transaction.mutable_actions(0)->set_payload("x");
+TEST_F(ChainValidatorTest, StopsOnlyIfTheOrderOfNamespacesDecides) {
+  channel_.Define("strict", AsApplicationPolicy(AnyMemberOf({"Org2MSP"})));
+  Draft partly_endorsed = Good().SetPolicy("k", AnyMemberOf({"Org2MSP"}));
+  partly_endorsed.chaincode = "strict";
+  const auto after_it = [&](const Draft& draft) {
+    return std::vector{channel_.Make(partly_endorsed), channel_.Make(draft)};
   };
-  const std::string undecodable = channel_.Make(garbage);
-  EXPECT_THAT(Undefined({undecodable, channel_.Make(Good().Write("a"))}), HasSubstr("it writes after transaction 0"));
-  EXPECT_THAT(Codes({undecodable, channel_.Make(Good())}), ElementsAre(5, 0));
+  EXPECT_THAT(Undefined(after_it(Good().Write("k"))), HasSubstr("whose policy transaction 0 changes"));
+  EXPECT_THAT(Codes(after_it(Good().Write("other"))), ElementsAre(10, 0));
+  EXPECT_THAT(Codes(after_it(Draft().Write("k"))), ElementsAre(10, 10));
+  Draft refused_later = Good("strict").Write("s");
+  refused_later.chaincode = "any";
+  EXPECT_THAT(Codes(after_it(refused_later.Write("k"))), ElementsAre(10, 10));
 }
 
-TEST_F(ChainValidatorTest, StopsIfNobodyCanTellWhoMayWriteAKey) {
+TEST_F(ChainValidatorTest, ACallOfAnUndefinedChaincodeChangesNoPolicy) {
   Draft refused = Good().SetPolicy("k", AnyMemberOf({"Org2MSP"}));
-  refused.change_transaction = [](protos::Transaction& transaction) { transaction.mutable_actions(0)->clear_header(); };
-  const std::string earlier = channel_.Make(refused);
-  EXPECT_THAT(Undefined({earlier, channel_.Make(Good().Write("k"))}), HasSubstr("whose policy transaction 0 changes"));
-  EXPECT_THAT(Codes({earlier, channel_.Make(Good().Write("other"))}), ElementsAre(5, 0));
+  refused.chaincode = "unknown";
+  EXPECT_THAT(Codes({channel_.Make(refused), channel_.Make(Good().Write("k"))}), ElementsAre(25, 0));
+}
+
+TEST_F(ChainValidatorTest, APluginOfOthersDoesNotMatterInARefusedTransaction) {
+  channel_.Define("special", AsApplicationPolicy(AnyMemberOf({"Org1MSP"})), "own rules");
+  Draft refused;
+  refused.chaincode = "special";
+  refused.SetPolicy("k", AnyMemberOf({"Org2MSP"})).chaincode = "any";
+  EXPECT_THAT(Codes({channel_.Make(refused)}), ElementsAre(10));
 }
 
 TEST_F(ChainValidatorTest, StopsAtACollectionThatDoesNotExist) {
@@ -121,9 +142,9 @@ TEST_F(ChainValidatorTest, StopsAtACollectionThatDoesNotExist) {
   EXPECT_THAT(Codes({channel_.Make(Good().WritePrivate("_implicit_org_Org1MSP"))}), ElementsAre(0));
 }
 
-TEST_F(ChainValidatorTest, StopsAtAKeyPolicyThatDoesNotDecode) {
+TEST_F(ChainValidatorTest, NothingSatisfiesAKeyPolicyThatDoesNotDecode) {
   EXPECT_THAT(Codes({channel_.Make(Good().Write("k").SetPolicy("k", "x"))}), ElementsAre(0));
-  EXPECT_THAT(Undefined({channel_.Make(Good().Write("k"))}), HasSubstr("own policy does not decode"));
+  EXPECT_THAT(Codes({channel_.Make(Good().Write("k"))}), ElementsAre(10));
   EXPECT_THAT(Codes({channel_.Make(Good().Write("other"))}), ElementsAre(0));
 }
 
@@ -143,7 +164,7 @@ TEST_F(ChainValidatorTest, ResolvesReferencesAsPeersDo) {
   EXPECT_THAT(Codes({channel_.Make(Good("absolute")), channel_.Make(Good("relative")), channel_.Make(Good("unknown")),
                      channel_.Make(stranger)}),
               ElementsAre(0, 0, 10, 10));
-  EXPECT_THAT(Undefined({channel_.Make(Good("root"))}), HasSubstr("refers to '/Channel'"));
+  EXPECT_THAT(Codes({channel_.Make(Good("root"))}), ElementsAre(10));
 }
 
 // On the way its key is precomputed.
