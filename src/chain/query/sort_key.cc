@@ -6,7 +6,7 @@
 namespace grapevine::query {
 
 // The number must be raised with any change to how values are parsed, compared or turned into sort keys.
-std::string SortKeyVersion(const Collator& collator) { return "1 " + collator.Version(); }
+std::string SortKeyVersion(const Collator& collator) { return "2 " + collator.Version(); }
 
 std::string SortKeyOf(std::span<const Value> values, const Collator& collator) {
   std::string key;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "query/number.h"
-#include "query/unicode.h"
 #include "state/json_object.h"
 
 namespace grapevine::query {
@@ -17,11 +16,11 @@ namespace {
 
 // ---- Reading
 
-// Sorts by name. If several members have one name, the last one stays.
-void SortMembers(Value::Object& members) {
+// Sorts by name. If several members have one name, the last one stays, and the result is false.
+bool SortMembers(Value::Object& members) {
   const auto is_before = [](const Member& a, const Member& b) { return a.name < b.name; };
   const auto unordered = [&](const Member& a, const Member& b) { return !is_before(a, b); };
-  if (std::ranges::adjacent_find(members, unordered) == members.end()) return;
+  if (std::ranges::adjacent_find(members, unordered) == members.end()) return true;
   std::vector<std::size_t> order(members.size());
   for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
   std::ranges::sort(order, [&](std::size_t a, std::size_t b) {
@@ -33,34 +32,15 @@ void SortMembers(Value::Object& members) {
     sorted.push_back(std::move(members[i]));
   }
   members = std::move(sorted);
+  return members.size() == order.size();
 }
 
-// Decodes the text of a JsonToken as Go does: whatever is no character becomes U+FFFD.
-std::string Unescape(ByteView rest) {
-  const auto is_special = [](char c) { return c == '\\' || static_cast<unsigned char>(c) >= 0x80; };
-  std::string text;
-  while (!rest.empty()) {
-    if (const auto unit = state::TakeJsonEscape(rest)) {
-      ByteView behind = rest;
-      const auto pair = JoinSurrogates(*unit, state::TakeJsonEscape(behind).value_or(0));
-      if (pair) rest = behind;
-      AppendCharacter(pair.value_or(IsSurrogate(*unit) ? kReplacement : *unit), text);
-      continue;
-    }
-    const auto plain = static_cast<std::size_t>(std::ranges::find_if(rest, is_special) - rest.begin());
-    const std::size_t size = plain > 0 ? plain : CharacterSize(rest);
-    if (size == 0) AppendCharacter(kReplacement, text);
-    text += rest.substr(0, size);
-    rest.remove_prefix(std::max<std::size_t>(size, 1));
-  }
-  return text;
-}
-
+// A string is returned without its text.
 Value ValueOfToken(const state::JsonToken& token, bool is_stored) {
   using enum state::JsonToken::Kind;
   if (token.kind == kObject) return {Value::Object()};
   if (token.kind == kArray) return {Value::Array()};
-  if (token.kind == kString) return {Unescape(token.text)};
+  if (token.kind == kString) return {std::string()};
   if (token.kind == kNull) return {nullptr};
   if (token.kind != kNumber) return {token.kind == kTrue};
   return {is_stored ? ReadStoredNumber(token.text) : ReadAskedNumber(token.text)};
@@ -72,19 +52,21 @@ std::optional<Value> Parse(ByteView text, bool is_stored) {
   std::vector<Value*> open;  // the objects and arrays around the next token; only the last one grows
   const bool is_object = state::ReadJsonObject(text, [&](const state::JsonToken& token) {
     auto* const members = open.empty() ? nullptr : std::get_if<Value::Object>(&open.back()->content);
+    bool is_strict = true;
     if (token.kind == kName) {
-      std::get<Value::Object>(open.back()->content).push_back({Unescape(token.text), {}});
+      is_strict = state::AppendJsonText(token.text, std::get<Value::Object>(open.back()->content).emplace_back().name);
     } else if (token.kind == kEnd) {
-      if (members != nullptr) SortMembers(*members);
+      is_strict = members == nullptr || SortMembers(*members);
       open.pop_back();
     } else {
       Value& value = open.empty()         ? root
                      : members != nullptr ? members->back().value
                                           : std::get<Value::Array>(open.back()->content).emplace_back();
       value = ValueOfToken(token, is_stored);
+      if (token.kind == kString) is_strict = state::AppendJsonText(token.text, std::get<std::string>(value.content));
       if (token.kind == kObject || token.kind == kArray) open.push_back(&value);
     }
-    return open.size() <= kMaxDepth;
+    return open.size() <= kMaxDepth && (is_strict || !is_stored);
   });
   return is_object ? std::optional(std::move(root)) : std::nullopt;
 }
@@ -95,8 +77,7 @@ void WriteString(ByteView text, std::string& out) {
   constexpr ByteView kMeanings = "\"\\\b\f\n\r\t";
   constexpr ByteView kEscapes = "\"\\bfnrt";
   const auto may_need_escape = [](char c) {
-    return static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' ||
-           c == '\xe2';  // U+2028 and U+2029 begin with this byte.
+    return static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&';
   };
   out += '"';
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -108,13 +89,8 @@ void WriteString(ByteView text, std::string& out) {
     if (const std::size_t at = kMeanings.find(c); at != ByteView::npos) {
       out += '\\';
       out += kEscapes[at];
-    } else if (static_cast<unsigned char>(c) < 0x20 || c == '<' || c == '>' || c == '&') {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-    } else if (text.substr(i).starts_with("\u2028") || text.substr(i).starts_with("\u2029")) {
-      out += text[i + 2] == '\xa8' ? "\\u2028" : "\\u2029";
-      i += 2;
     } else {
-      out += c;
+      out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
     }
   }
   out += '"';

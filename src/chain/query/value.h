@@ -1,6 +1,5 @@
 // JSON values as they are in CouchDB after a Fabric peer has written them there: numbers have passed through a
-// double, text is UTF-8 whatever it was before, members are in the order of their names, and of several with one name
-// the last one counts.
+// double, and members are in the order of their names.
 //
 // Pure functions, any thread.
 #pragma once
@@ -54,9 +53,10 @@ bool IsSame(const Value& a, const Value& b);
 // Returns about how many bytes of memory a value takes.
 std::size_t MemoryOf(const Value& value);
 
-// Nothing if `text` is no object for Go's encoding/json.
+// Returns nothing unless `text` is a strict object, as state::IsStrictJsonObject defines it.
 std::optional<Value> ParseStored(base::ByteView text);
-// Parses the text of a query, which does not pass through storage: there, 1.0 is not an integer.
+// Parses the text of a query, which does not pass through storage: there, 1.0 is not an integer. What is no
+// character becomes U+FFFD, and of several members with one name the last one counts.
 std::optional<Value> ParseAsked(base::ByteView text);
 
 // The bytes that a Fabric peer reads from CouchDB: sorted, without spaces, and with Go's escapes and numbers.

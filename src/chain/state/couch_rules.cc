@@ -20,11 +20,11 @@ bool IsReserved(ByteView member) { return member.starts_with('_') || member == "
 Result<void> CheckCouchDb(ByteView key, ByteView value) {
   if (key.empty()) return Fail(ErrorCode::kInvalid, "invalid key. Empty string is not supported as a key by couchdb");
   if (key.starts_with('_')) return Fail(ErrorCode::kInvalid, "invalid key [{}], cannot begin with \"_\"", key);
-  auto members = JsonObjectMembers(value);
+  const auto members = JsonObjectMembers(value);
   if (!members) return {};
   const auto reserved = std::ranges::find_if(*members, IsReserved);
-  if (reserved == members->end()) return {};
-  std::ranges::replace(*reserved, '\xff', '?');  // a character beyond ASCII
+  // Any other value is stored as an attachment, in which no name is reserved.
+  if (reserved == members->end() || !IsStrictJsonObject(value)) return {};
   return Fail(ErrorCode::kInvalid, "field [{}] is not valid for the CouchDB state database", *reserved);
 }
 

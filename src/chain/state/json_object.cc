@@ -1,7 +1,13 @@
 #include "state/json_object.h"
 
+#include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
+#include <set>
+#include <utility>
+
+#include "base/characters.h"
 
 namespace grapevine::state {
 namespace {
@@ -10,7 +16,7 @@ using base::ByteView;
 using TokenKind = JsonToken::Kind;
 
 constexpr std::size_t kMaxDepth = 10'000;
-constexpr char kBeyondAscii = '\xff';
+constexpr char32_t kReplacementCharacter = 0xfffd;
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
@@ -34,6 +40,43 @@ bool IsLarge(ByteView number) {
   const auto read = std::from_chars(number.data(), number.data() + number.size(), exponent);
   if (read.ec == std::errc::result_out_of_range) return !number.starts_with('-');
   return exponent > -magnitude;
+}
+
+// Takes an escape such as \n or \u00e4 off the front of `text`, and returns the UTF-16 unit that it stands for. Returns
+// nothing, and takes nothing, if there is no valid escape.
+std::optional<std::uint32_t> TakeJsonEscape(ByteView& text) {
+  constexpr ByteView kEscapes = "\"\\/bfnrt";
+  constexpr ByteView kMeanings = "\"\\/\b\f\n\r\t";
+  if (text.size() < 2 || text[0] != '\\') return std::nullopt;
+  if (const std::size_t at = kEscapes.find(text[1]); at != ByteView::npos) {
+    text.remove_prefix(2);
+    return kMeanings[at];
+  }
+  if (text[1] != 'u' || text.size() < 6) return std::nullopt;
+  std::uint32_t unit = 0;
+  if (std::from_chars(text.data() + 2, text.data() + 6, unit, 16).ptr != text.data() + 6) return std::nullopt;
+  text.remove_prefix(6);
+  return unit;
+}
+
+// Takes the first character off the text of a token. Returns nothing after taking a byte that is not UTF-8, or half a
+// surrogate pair.
+std::optional<char32_t> TakeJsonCharacter(ByteView& text) {
+  const auto first = TakeJsonEscape(text);
+  if (!first) return base::TakeCharacter(text);
+  if (*first < 0xd800 || *first >= 0xe000) return *first;
+  ByteView behind = text;
+  const std::uint32_t second = TakeJsonEscape(behind).value_or(0);
+  if (*first >= 0xdc00 || second < 0xdc00 || second >= 0xe000) return std::nullopt;
+  text = behind;
+  return 0x10000 + ((*first - 0xd800) << 10) + (second - 0xdc00);
+}
+
+void AppendAsUtf8(char32_t character, std::string& text) {
+  constexpr std::array<char32_t, 4> kFirstBits = {0x00, 0xc0, 0xe0, 0xf0};
+  std::size_t following = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
+  text += static_cast<char>(kFirstBits[following] | character >> (6 * following));
+  while (following-- > 0) text += static_cast<char>(0x80U | (character >> (6 * following) & 0x3fU));
 }
 
 class JsonReader {
@@ -144,35 +187,39 @@ bool ReadJsonObject(ByteView text, const std::function<bool(const JsonToken&)>& 
   return JsonReader(text, take).ReadObject();
 }
 
-std::optional<std::uint32_t> TakeJsonEscape(ByteView& text) {
-  constexpr ByteView kEscapes = "\"\\/bfnrt";
-  constexpr ByteView kMeanings = "\"\\/\b\f\n\r\t";
-  if (text.size() < 2 || text[0] != '\\') return std::nullopt;
-  if (const std::size_t at = kEscapes.find(text[1]); at != ByteView::npos) {
-    text.remove_prefix(2);
-    return kMeanings[at];
+bool AppendJsonText(ByteView token_text, std::string& out) {
+  const auto is_special = [](char c) { return c == '\\' || static_cast<unsigned char>(c) >= 0x80; };
+  bool is_unicode = true;
+  for (ByteView rest = token_text;;) {
+    const auto plain = static_cast<std::size_t>(std::ranges::find_if(rest, is_special) - rest.begin());
+    out += rest.substr(0, plain);
+    rest.remove_prefix(plain);
+    if (rest.empty()) return is_unicode;
+    const auto character = TakeJsonCharacter(rest);
+    is_unicode = is_unicode && character.has_value();
+    AppendAsUtf8(character.value_or(kReplacementCharacter), out);
   }
-  if (text[1] != 'u' || text.size() < 6) return std::nullopt;
-  std::uint32_t unit = 0;
-  if (std::from_chars(text.data() + 2, text.data() + 6, unit, 16).ptr != text.data() + 6) return std::nullopt;
-  text.remove_prefix(6);
-  return unit;
 }
 
 std::optional<std::vector<std::string>> JsonObjectMembers(ByteView text) {
   std::vector<std::string> members;
   const bool is_object = ReadJsonObject(text, [&](const JsonToken& token) {
-    if (token.kind != TokenKind::kName || token.depth != 1) return true;
-    std::string& name = members.emplace_back();
-    for (ByteView rest = token.text; !rest.empty();) {
-      const auto escape = TakeJsonEscape(rest);
-      const std::uint32_t unit = escape ? *escape : static_cast<unsigned char>(rest[0]);
-      if (!escape) rest.remove_prefix(1);
-      name += unit < 0x80 ? static_cast<char>(unit) : kBeyondAscii;
-    }
+    if (token.kind == TokenKind::kName && token.depth == 1) AppendJsonText(token.text, members.emplace_back());
     return true;
   });
   return is_object ? std::optional(std::move(members)) : std::nullopt;
+}
+
+bool IsStrictJsonObject(ByteView text) {
+  std::vector<std::set<std::string>> names;  // Each object or array around the next token has one set.
+  return ReadJsonObject(text, [&](const JsonToken& token) {
+    if (token.kind == TokenKind::kObject || token.kind == TokenKind::kArray) names.emplace_back();
+    if (token.kind == TokenKind::kEnd) names.pop_back();
+    if (token.kind != TokenKind::kName && token.kind != TokenKind::kString) return true;
+    std::string decoded;
+    return AppendJsonText(token.text, decoded) &&
+           (token.kind == TokenKind::kString || names.back().insert(std::move(decoded)).second);
+  });
 }
 
 }  // namespace grapevine::state

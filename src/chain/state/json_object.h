@@ -1,6 +1,5 @@
-// Tells JSON objects from other values exactly as Go's encoding/json does, because validation codes depend on it: text
-// need not be UTF-8 and escapes may name half a character, but numbers must fit a double and values nest up to 10,000
-// deep.
+// Reads JSON objects as Go does, because validation codes depend on it: numbers must fit a double, and values nest up
+// to 10,000 deep. A value in CouchDB must also be a strict object, as Go's encoding/json/v2 demands.
 //
 // Pure functions, any thread.
 #pragma once
@@ -29,12 +28,14 @@ struct JsonToken {
 // Passes the tokens of `text` to `take`, in order. Returns false as soon as `take` does, or `text` proves no object.
 bool ReadJsonObject(base::ByteView text, const std::function<bool(const JsonToken&)>& take);
 
-// Takes an escape such as \n or \u00e4 off the front of `text`, and returns the UTF-16 unit that it stands for. Returns
-// nothing, and takes nothing, if there is no valid escape.
-std::optional<std::uint32_t> TakeJsonEscape(base::ByteView& text);
+// Appends the text of a name or string to `out`, in UTF-8 and without escapes. Returns false if it has invalid UTF-8 or
+// half a surrogate pair, each of which becomes U+FFFD.
+bool AppendJsonText(base::ByteView token_text, std::string& out);
 
-// The names of its members, duplicates included; nothing if `text` is no object. In the names each byte beyond ASCII,
-// and each escape of such a character, stands as 0xff.
+// Returns the names of its members, duplicates included, or nothing if `text` is no object.
 std::optional<std::vector<std::string>> JsonObjectMembers(base::ByteView text);
+
+// Returns whether `text` is an object in which all texts are Unicode, and no object has a name twice.
+bool IsStrictJsonObject(base::ByteView text);
 
 }  // namespace grapevine::state

@@ -9,6 +9,7 @@
 #include "committer/committer_world.h"
 #include "committer/index_cursor.h"
 #include "committer/index_writer.h"
+#include "query/sort_key.h"
 #include "state/state_keys.h"
 
 namespace grapevine::committer::testing {
@@ -112,6 +113,25 @@ TEST_F(CommitterIndexesTest, ADamagedCatalogRebuildsTheStateWithItsIndexes) {
   world_.Run();
   EXPECT_EQ(world_.folder.removals, 1);
   EXPECT_TRUE(HasIndex());
+}
+
+// Version 1 of the sort keys has entries for values that are no strict JSON objects.
+TEST_F(CommitterIndexesTest, AnIndexOfLenientJsonIsBuiltAgain) {
+  AskForIndex();
+  world_.Run();
+  world_.Stop();
+  const query::Collator collator;
+  const std::string version = query::SortKeyVersion(collator);
+  std::string catalog = world_.disk.OpenIndex("state").value()->Get(state::kQueryIndexKind).value().value();
+  catalog.replace(catalog.find(version), version.size(), "1 " + collator.Version());
+  world_.disk.OpenIndex("state").value()->Write({{{std::string(state::kQueryIndexKind), catalog}}}, true).value();
+  world_.Start();
+  world_.Run();
+  EXPECT_FALSE(HasIndex());
+  AskForIndex();
+  world_.Run();
+  EXPECT_TRUE(HasIndex());
+  EXPECT_EQ(world_.folder.removals, 0);
 }
 
 TEST_F(CommitterIndexesTest, APeerWithLevelDbDoesNotUpdateIndexes) {

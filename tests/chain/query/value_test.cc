@@ -6,6 +6,7 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "query/document.h"
 #include "support/paths.h"
 
 namespace grapevine::query {
@@ -22,14 +23,21 @@ TEST(Value, IsReadAsGoWritesIt) {
   }
 }
 
-TEST(Value, IsUtf8WhateverWasWritten) {
-  EXPECT_EQ(Rewrite("{\"a\":\"x\xff\xc3\"}"), "{\"a\":\"x\xef\xbf\xbd\xef\xbf\xbd\"}");
-  EXPECT_EQ(Rewrite("{\"\xed\xa0\x80\":1}"), "{\"\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd\":1}");
+TEST(Value, IsNoDocumentUnlessItIsAStrictObject) {
+  for (const std::string text : {"{\"n\":1, \"a\":\"x\xff\xc3\"}", "{\"n\":1, \"\xed\xa0\x80\":1}",
+                                 R"({"n":1, "a":["\ud800"]})", R"({"n":1, "a":{"b":1,"\u0062":2}})"}) {
+    EXPECT_EQ(Rewrite(text), text);
+    EXPECT_EQ(Document("key", text).content.Find("n"), nullptr) << text;
+  }
+}
+
+TEST(Value, AQueryNeedNotBeAStrictObject) {
+  EXPECT_EQ(Write(ParseAsked("{\"a\":1,\"a\":\"x\xff\\ud800\"}").value()), "{\"a\":\"x\ufffd\ufffd\"}");
 }
 
 TEST(Value, IsEscapedBetweenPlainText) {
   EXPECT_EQ(Write(Value{std::string("a\"b\\\n<c>&\x01 \u2028\u20ac\u2029 end")}),
-            "\"a\\\"b\\\\\\n\\u003cc\\u003e\\u0026\\u0001 \\u2028\u20ac\\u2029 end\"");
+            "\"a\\\"b\\\\\\n\\u003cc\\u003e\\u0026\\u0001 \u2028\u20ac\u2029 end\"");
 }
 
 TEST(Value, LosesTheSmallestNumbersAsInCouchDb) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 #include <vector>
 
 #include "couchdb/answers/set_lines.h"
@@ -36,6 +37,16 @@ std::string WithoutIds(std::string text) {
   return text;
 }
 
+// The recorded release escapes the two separators of lines in a rebuilt value, and Fabric 3.1.6 does not.
+std::string WithPlainSeparators(std::string text) {
+  for (const auto& [escape, plain] : {std::pair<ByteView, ByteView>("\\u2028", "\u2028"), {"\\u2029", "\u2029"}}) {
+    for (std::size_t at = text.find(escape); at != std::string::npos; at = text.find(escape, at)) {
+      text.replace(at, escape.size(), plain);
+    }
+  }
+  return text;
+}
+
 std::string TextDifference(ByteView what, ByteView recorded, ByteView own) {
   constexpr std::size_t kBefore = 60;
   constexpr std::size_t kShown = 200;
@@ -57,7 +68,7 @@ std::string SetDifference(std::vector<std::string> recorded, const std::vector<s
   std::erase_if(recorded, [](const std::string& line) { return !ByteView("RQWC").contains(line[0]); });
   for (std::size_t i = 0; i < std::max(recorded.size(), own.size()); ++i) {
     const auto line_of = [&](const std::vector<std::string>& lines) {
-      return i < lines.size() ? WithoutSetHash(lines[i]) : "";
+      return i < lines.size() ? WithPlainSeparators(WithoutSetHash(lines[i])) : "";
     };
     std::string difference =
         TextDifference(fmt::format("line {} of the read-write set", i + 1), line_of(recorded), line_of(own));
@@ -89,8 +100,10 @@ std::string FirstDifference(const Answer& recorded, const Answer& own) {
   }
   std::string difference =
       TextDifference("the message", WithoutIds(recorded.message), WithoutIds(AsRecorded(own.message)));
-  if (difference.empty())
-    difference = TextDifference("the payload", WithoutIds(recorded.payload), WithoutIds(own.payload));
+  if (difference.empty()) {
+    difference = TextDifference("the payload", WithPlainSeparators(WithoutIds(recorded.payload)),
+                                WithPlainSeparators(WithoutIds(own.payload)));
+  }
   return difference.empty() ? SetDifference(recorded.rwset, own.rwset) : difference;
 }
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "query/unicode.h"
+#include "base/characters.h"
 #include "state/read_write_set.h"
 
 namespace grapevine::couchdb_answers {
@@ -79,9 +79,9 @@ std::string Quoted(ByteView bytes) {
 std::string AsRecorded(ByteView text) {
   std::string recorded;
   while (!text.empty()) {
-    const std::size_t size = query::CharacterSize(text);
-    recorded += size == 0 ? "\ufffd" : text.substr(0, size);
-    text.remove_prefix(std::max<std::size_t>(size, 1));
+    const ByteView before = text;
+    const bool is_character = base::TakeCharacter(text).has_value();
+    recorded += is_character ? before.substr(0, before.size() - text.size()) : "\ufffd";
   }
   return recorded;
 }
