@@ -6,6 +6,7 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "committer/collection_changes.h"
+#include "committer/commit_hash_log.h"
 #include "committer/index_writer.h"
 #include "committer/rebuild_check.h"
 #include "committer/snapshot_import.h"
@@ -267,12 +268,26 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
   chain_.definitions = std::make_shared<const DefinitionsVersion>();
 }
 
+Result<void> StateBuilder::KeepCommitHashes(std::uint64_t ledger_height, const std::stop_token& stop) {
+  const std::uint64_t snapshot_block = state_->beginning ? state_->beginning->last_block : 0;
+  hashes_ = std::make_shared<CommitHashLog>(blocks_, state_->store, snapshot_block);
+  return hashes_->Open(ledger_height, stop);
+}
+
 Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t height) const {
   if (!ids_.MayContain(id)) return false;
   const auto found = blocks_.FindTransaction(id, height);
   if (found) return true;
   if (found.error().code != ErrorCode::kNotFound) return std::unexpected(OfLedger(found.error()));
   return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
+}
+
+Result<state::BlockChanges> StateBuilder::ValidateAndCompare(const NextBlock& block) {
+  auto changes = ValidateOne(block);
+  if (changes && hashes_ != nullptr) {
+    GRAPEVINE_TRY(hashes_->Check(validator_.position().config->channel_id(), block.number, changes->commit_hash));
+  }
+  return changes;
 }
 
 Result<state::BlockChanges> StateBuilder::ValidateOne(const NextBlock& block) {
@@ -301,7 +316,7 @@ StateBuilder::Outcome StateBuilder::Validate(std::vector<NextBlock> blocks, base
   Outcome outcome{.chain = chain_, .transactions = {}, .error = {}};
   std::vector<state::BlockChanges> changes;
   for (const NextBlock& block : blocks) {
-    auto validated = ValidateOne(block);
+    auto validated = ValidateAndCompare(block);
     if (!validated) {
       outcome.error = validated.error();
       break;
@@ -340,6 +355,7 @@ StateBuilder::Outcome StateBuilder::Validate(std::vector<NextBlock> blocks, base
   written_.Forget();
   pending_ = state::MemoryState(written_);
   chain_ = outcome.chain;
+  if (hashes_ != nullptr) hashes_->Extend(chain_.height);
   return outcome;
 }
 

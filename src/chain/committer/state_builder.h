@@ -21,6 +21,8 @@
 
 namespace grapevine::committer {
 
+class CommitHashLog;
+
 // What transactions are counted by; names are Fabric's.
 struct TransactionKind {
   std::string type;
@@ -61,6 +63,10 @@ class StateBuilder {
                                                           const std::stop_token& stop = {},
                                                           const msp::ChannelConfigPtr& relative = nullptr);
 
+  // Records the commit hashes beside the blocks from now on, and refuses a block that had another one (CommitHashLog).
+  // Call it before Validate.
+  base::Result<void> KeepCommitHashes(std::uint64_t ledger_height, const std::stop_token& stop);
+
   struct CommittedBlock {
     std::uint64_t number = 0;
     std::size_t transactions = 0;
@@ -92,6 +98,7 @@ class StateBuilder {
  private:
   StateBuilder(std::shared_ptr<OpenState> state, const ledger::BlockReader& blocks, state::StateDatabase database,
                ValidatedChain chain, std::string commit_hash, std::uint64_t trusted_height);
+  base::Result<state::BlockChanges> ValidateAndCompare(const NextBlock& block);
   base::Result<state::BlockChanges> ValidateOne(const NextBlock& block);
   base::Result<bool> HasTransaction(base::ByteView id, std::uint64_t height) const;
 
@@ -104,7 +111,8 @@ class StateBuilder {
   std::uint64_t trusted_height_;
   // Only a builder that validates from block 0 on sees all ids.
   TransactionIdFilter ids_{chain_.height == 0 && trusted_height_ <= 1};
-  bool has_indexes_ = false;  // only a peer that answers rich queries updates their indexes
+  std::shared_ptr<CommitHashLog> hashes_;  // It is null without KeepCommitHashes.
+  bool has_indexes_ = false;               // only a peer that answers rich queries updates their indexes
 };
 
 }  // namespace grapevine::committer

@@ -78,6 +78,10 @@ class BlockReader {
   // Writes a note durably. Only one thread at a time may write a given name.
   base::Result<void> WriteNote(const std::string& name, base::ByteView text) const;
 
+  // These serve a component that keeps a longer file in the block folder.
+  base::FileSystem& files() const { return *files_; }
+  const std::string& folder() const { return folder_; }
+
   const BlockIndex& index() const { return index_; }
   // Returns what the readers of one store share with its maintenance. The type is internal to the libraries.
   StoreSharing& sharing() const { return *sharing_; }

@@ -11,6 +11,8 @@
 
 #include "base/result.h"
 #include "channel/former_channels.h"
+#include "committer/commit_hash_log.h"
+#include "committer/new_ledger_note.h"
 #include "committer/rebuild_check.h"
 #include "committer/snapshot_files.h"
 #include "committer/snapshot_reader.h"
@@ -345,11 +347,26 @@ Result<void> DataFolder::UseRules(const std::string& name) {
     if (!file && file.error().code != ErrorCode::kNotFound) return std::unexpected(file.error());
     GRAPEVINE_ASSIGN(const auto& rules, file ? (*file)->ReadAt(0, kMaxRulesBytes) : Result<std::string>());
     if (rules == name + "\n") return {};
+    GRAPEVINE_TRY(rules.empty() ? Result<void>() : ForgetHashesOfOtherRules());
   }
   GRAPEVINE_TRY(RemoveStates());
   if (name.empty()) return {};
   GRAPEVINE_TRY(files_.MakeFolder(states_folder()));
   return ledger::WriteFileOnce(files_, states_folder(), kRulesFile, name + "\n");
+}
+
+// An operator who changes the rules asks for their results. A restore keeps its hashes until the channel serves,
+// because the change may only correct the setting with which the restore began. A state that stays supplies them again.
+Result<void> DataFolder::ForgetHashesOfOtherRules() {
+  GRAPEVINE_ASSIGN(const auto& channels, Ledgers());
+  for (const std::string& channel : channels) {
+    const std::string folder = LedgerFolder(channel);
+    if (!files_.OpenForRead(folder + "/" + committer::kCommitHashesFile)) continue;
+    const auto note = files_.OpenForRead(folder + "/" + committer::kNewLedgerNote);
+    if (note && (*note)->ReadAt(0, 1) == committer::kRestoredLedger) continue;
+    GRAPEVINE_TRY(RemoveIfThere(folder, committer::kCommitHashesFile));
+  }
+  return {};
 }
 
 // The folder itself may be a mount point. A state that cannot be deleted gets a name that no channel has.

@@ -139,8 +139,9 @@ class DataFolder {
   base::Result<void> Remove(const std::string& channel);
   base::Result<void> RemovePrivateData(const std::string& channel);
   // World states and the index of blocks, which the next start makes anew from the blocks. It reads all blocks and
-  // snapshots first, and removes nothing if one is damaged.
-  base::Result<void> RemoveDatabases();
+  // snapshots first, and removes nothing if one is damaged. The blocks of the `changing` channels may then get other
+  // results than they had.
+  base::Result<void> RemoveDatabases(const std::vector<std::string>& changing = {});
 
   // The height that a ledger had before it was rolled back; 0 if it was not, or has been there again.
   base::Result<std::uint64_t> ResetHeight(const std::string& channel) const;
@@ -177,6 +178,7 @@ class DataFolder {
   base::Result<void> FinishRemoval(const std::string& channel);
   base::Result<void> RemoveState(const std::string& channel);
   base::Result<void> RemoveStates();
+  base::Result<void> ForgetHashesOfOtherRules();
   base::Result<void> RemoveDamagedValues(const std::string& channel);
   base::Result<void> RevisitPrivateData(const std::string& channel);
   base::Result<void> CheckNeededSnapshot(const std::string& channel) const;

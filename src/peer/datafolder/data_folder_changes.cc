@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "base/ascii.h"
+#include "committer/commit_hash_log.h"
 #include "committer/rebuild_check.h"
 #include "committer/snapshot_reader.h"
 #include "committer/trusted_blocks.h"
@@ -199,6 +200,7 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   }
   if (!sound) return base::Wrap(sound.error(), "channel '{}' is not rolled back", channel);
   GRAPEVINE_TRY(RevisitPrivateData(channel));
+  committer::RecordCommitHashes(state(channel), reader, last_block + 1);
   GRAPEVINE_ASSIGN(const auto& before, ResetHeight(channel));
   const std::uint64_t validated = blocks.is_damaged ? HeightOfStoredState(state(channel)) : 0;
   auto done = ledger::WriteFileOnce(files_, LedgerFolder(channel), kResetHeightFile,
@@ -326,8 +328,12 @@ Result<void> DataFolder::RevisitPrivateData(const std::string& channel) {
   return base::Wrap(noted.error(), "cannot prepare the private data of channel '{}' for a new validation", channel);
 }
 
-Result<void> DataFolder::RemoveDatabases() {
+Result<void> DataFolder::RemoveDatabases(const std::vector<std::string>& changing) {
   GRAPEVINE_ASSIGN(const auto& channels, Ledgers());
+  for (const std::string& channel : changing) {
+    if (std::ranges::count(channels, channel) > 0) continue;
+    return Fail(ErrorCode::kNotFound, "nothing is removed, because this peer has no channel '{}'", channel);
+  }
   for (const std::string& channel : channels) {
     auto sound = CheckNeededSnapshot(channel);
     if (sound) sound = committer::CheckIndexRebuild(files_, LedgerFolder(channel), block_index(channel));
@@ -336,6 +342,13 @@ Result<void> DataFolder::RemoveDatabases() {
   }
   for (const std::string& channel : channels) {
     GRAPEVINE_TRY(RevisitPrivateData(channel));
+    if (std::ranges::count(changing, channel) > 0) {
+      GRAPEVINE_TRY(RemoveIfThere(LedgerFolder(channel), committer::kCommitHashesFile));
+    } else {
+      const ledger::BlockReader reader(
+          files_, *index_, {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
+      committer::RecordCommitHashes(state(channel), reader, UINT64_MAX);
+    }
     GRAPEVINE_TRY(state(channel).Remove());
     GRAPEVINE_TRY(ForgetIndex(channel));
   }

@@ -31,6 +31,7 @@ struct OfflineOptions {
   std::string config;
   std::string channel;
   std::uint64_t block = 0;
+  std::vector<std::string> changing;  // The blocks of these channels may get other results.
 };
 
 using Change = std::function<Result<void>(datafolder::DataFolder& data, const OfflineOptions& options)>;
@@ -90,7 +91,7 @@ std::vector<OfflineCommand> OfflineCommands() {
        [](DataFolder& data, const OfflineOptions& options) { return data.Remove(options.channel); },
        "The channel [{0}] has been successfully unjoined"},
       {"rebuild-dbs", "Remove the world states and indexes of a stopped peer; its next start rebuilds them", false,
-       [](DataFolder& data, const OfflineOptions&) { return data.RemoveDatabases(); },
+       [](DataFolder& data, const OfflineOptions& options) { return data.RemoveDatabases(options.changing); },
        "The databases are rebuilt at the next start"},
       {"upgrade-dbs", "Does nothing; exists for scripts. Every release opens the data of earlier ones", false,
        [](DataFolder&, const OfflineOptions&) -> Result<void> {
@@ -112,6 +113,12 @@ void AddOfflineCommands(CLI::App& node, CommandContext& context) {
     }
     if (command.name == std::string_view("rollback")) {
       added->add_option("-b,--blockNumber", options->block, "The last block to keep")->type_name("N");
+    }
+    if (command.name == std::string_view("rebuild-dbs")) {
+      added
+          ->add_option("--accept-changes", options->changing,
+                       "Let the blocks of these channels get other validation codes than they had")
+          ->type_name("CHANNEL");
     }
     added->callback([&context, options, command = std::move(command)] {
       std::vector<std::string> warnings;

@@ -156,6 +156,32 @@ TEST_F(BackupTest, APeerOnALinkedGenerationLeavesTheOthersAlone) {
   EXPECT_EQ(Verify(), "");
 }
 
+TEST_F(BackupTest, ARestoreHasItsOwnCopyOfTheCommitHashes) {
+  std::ofstream(ledger_ / "grapevine_commit_hashes") << "recorded";
+  ASSERT_EQ(BackUp(), "");
+  fs::copy(target_, spare_, fs::copy_options::recursive | fs::copy_options::create_hard_links);
+  Open(spare_);
+  const fs::path restored = datafolder::ChainsFolder(spare_) + "/mychannel/grapevine_commit_hashes";
+  std::ofstream(restored, std::ios::app) << ", and more";
+  EXPECT_EQ(WholeFile(restored), "recorded, and more");
+  EXPECT_EQ(Verify(), "");
+}
+
+TEST_F(BackupTest, AChangeOfTheDatabaseDropsTheCommitHashesExceptDuringARestore) {
+  const fs::path hashes = ledger_ / "grapevine_commit_hashes";
+  const auto change_rules = [&] {
+    const auto data = Open(to_);
+    ASSERT_TRUE(data->UseRules("goleveldb") && fs::exists(hashes) && data->UseRules("CouchDB"));
+  };
+  std::ofstream(hashes) << "recorded";
+  ASSERT_EQ(BackUp(), "");
+  change_rules();
+  EXPECT_FALSE(fs::exists(hashes));
+  Replace(to_, target_);
+  change_rules();
+  EXPECT_TRUE(fs::exists(hashes));
+}
+
 TEST_F(BackupTest, WarnsIfTheFabricPeerIsAhead) {
   order_.shared_folder = from_;
   BackUpThreeBlocks();

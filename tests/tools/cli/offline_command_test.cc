@@ -211,6 +211,20 @@ TEST_F(OfflineCommandTest, DatabasesAreMadeAnew) {
   EXPECT_THAT(Change({"upgrade-dbs"}).err, HasSubstr("No upgrade is required"));
 }
 
+// A folder of a release that recorded no hashes gets them before its state goes.
+TEST_F(OfflineCommandTest, ARebuildKeepsTheCommitHashesUnlessChangesAreAccepted) {
+  Follow("state");
+  Stop();
+  const fs::path hashes = Ledger() / "grapevine_commit_hashes";
+  const auto size = fs::file_size(hashes);
+  fs::remove(hashes);
+  EXPECT_THAT(Change({"rebuild-dbs", "--accept-changes", "other"}).err, HasSubstr("has no channel 'other'"));
+  EXPECT_EQ(Change({"rebuild-dbs"}).status, 0);
+  EXPECT_EQ(fs::file_size(hashes), size);
+  EXPECT_EQ(Change({"rebuild-dbs", "--accept-changes", "mychannel"}).status, 0);
+  EXPECT_FALSE(fs::exists(hashes));
+}
+
 TEST_F(OfflineCommandTest, WrongArguments) {
   Start("peer");
   Stop();

@@ -5,6 +5,7 @@
 #include <system_error>
 #include <vector>
 
+#include "committer/commit_hash_log.h"
 #include "committer/new_ledger_note.h"
 #include "datafolder/backup/backup_draft.h"
 #include "datafolder/data_folder.h"
@@ -61,6 +62,13 @@ Result<RestoreState> ReadRestoreState(base::FileSystem& files, const std::string
   return state;
 }
 
+// Other generations of a backup may be hard links to its files, so a peer needs its own copy of those that it changes.
+Result<void> UnlinkFromGenerations(base::FileSystem& files, const std::string& folder, const std::string& path) {
+  if (std::error_code error; fs::hard_link_count(path, error) == 1 || error) return {};
+  GRAPEVINE_TRY(runtime::CopyFile(files, path, path));
+  return files.SyncFolder(folder);
+}
+
 Result<void> RestoreLedgers(base::FileSystem& files, const std::string& data, bool is_pending) {
   GRAPEVINE_ASSIGN(const auto& channels, files.List(ChainsFolder(data)));
   for (const std::string& channel : channels) {
@@ -72,12 +80,8 @@ Result<void> RestoreLedgers(base::FileSystem& files, const std::string& data, bo
                            : Result<void>();
     if (!done) return done;
     if (numbers->empty()) continue;
-    // Other generations of a backup may be hard links to its files, and a peer appends to the last block file.
-    const std::string last = ledger::BlockFilePath(folder, numbers->back());
-    if (std::error_code error; fs::hard_link_count(last, error) == 1 || error) continue;
-    done = runtime::CopyFile(files, last, last);
-    if (done) done = files.SyncFolder(folder);
-    if (!done) return done;
+    GRAPEVINE_TRY(UnlinkFromGenerations(files, folder, ledger::BlockFilePath(folder, numbers->back())));
+    GRAPEVINE_TRY(UnlinkFromGenerations(files, folder, folder + "/" + committer::kCommitHashesFile));
   }
   return {};
 }
