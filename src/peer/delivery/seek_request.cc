@@ -144,10 +144,8 @@ SeekResult<SeekRange> ResolveSeek(const SeekInfo& seek, std::uint64_t height, st
       break;
     case Kind::kNextCommit:
     case Kind::kUntyped:
-      range.last = range.first == 0 ? 0 : kNoEnd;
-      break;
     case Kind::kAbsent:
-      break;
+      return BadRequest("unsupported_stop");
   }
   if (range.last < range.first) return BadRequest("stop_before_start");
   return range;

@@ -70,13 +70,13 @@ TEST(DeliverService, AnEndlessSeekFollowsTheChain) {
   EXPECT_THAT(client->heard(), ElementsAre("block 4", "block 5", "block 6"));
 }
 
-// As the ordering service has it: block 0 alone, or no end.
-TEST(DeliverService, AStopAtTheNextCommitOrWithoutType) {
+TEST(DeliverService, AStopAtTheNextCommitOrWithoutTypeIsABadRequest) {
   ServiceWorld world;
   for (const orderer::SeekPosition& stop : {NextCommit(), orderer::SeekPosition()}) {
-    EXPECT_THAT(world.Answer(From(Oldest(), stop)), ElementsAre("block 0", "SUCCESS"));
-    EXPECT_THAT(world.Answer(From(Specified(3), stop)), ElementsAre("block 3", "block 4"));
+    EXPECT_THAT(world.Answer(From(Oldest(), stop)), ElementsAre("BAD_REQUEST", "end OK"));
+    EXPECT_THAT(world.Answer(From(Specified(3), stop)), ElementsAre("BAD_REQUEST", "end OK"));
   }
+  EXPECT_EQ(world.Refused("unsupported_stop"), 4U);
 }
 
 TEST(DeliverService, StartAboveTheHeightIsNotFound) {
