@@ -130,6 +130,7 @@ ServiceSettings PeerCore::MakeServiceSettings(base::Transport& transport) {
       .discovery = {.enabled = configuration.discovery.enabled,
                     .members_see_peers = configuration.discovery.org_members_allowed,
                     .mutual_tls = mutual_tls,
+                    .max_response_bytes = configuration.max_send_bytes,
                     .refuses_expired = configuration.has_expiration_check,
                     .admission = admission_.get()},
       .chaincodes = ToChaincodeSettings(configuration),

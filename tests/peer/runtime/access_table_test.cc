@@ -203,8 +203,6 @@ TEST_F(AccessTableTest, ARequestBeyondALimitIsToldTheLimit) {
   ExpectExhausted("/protos.Endorser/ProcessProposal", divided, "1000000 arguments");
   ExpectExhausted("/gateway.Gateway/Evaluate", Field(3, divided), "1000000 arguments");
   ExpectExhausted("/gateway.Gateway/Endorse", Repeated(Field(4, ""), 1001), "1000 organisations");
-  const std::string interest = Field(2, Field(4, Field(1, Repeated(Field(1, ""), 10'000))));
-  ExpectExhausted("/discovery.Discovery/Discover", Signed(interest, client_), "10000 fields");
 }
 
 TEST_F(AccessTableTest, OnlyTheDataOfARequestMayBeLarge) {

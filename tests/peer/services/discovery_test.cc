@@ -291,16 +291,51 @@ TEST(Discovery, AnswersComeInTheOrderOfTheQueries) {
 }
 
 TEST(Discovery, RequestsThatAreRefused) {
-  DiscoveryWorld world({.max_questions = 3});
+  DiscoveryWorld world;
   EXPECT_EQ(world.Send(base::Bytes("garbage")).status.code, base::StatusCode::kInvalidArgument);
   discovery::Request request;
   for (int round = 0; round < 2; ++round) {
     EXPECT_THAT(world.Call(request, world.user).status.message, HasSubstr("client identity"));
   }
   request.mutable_authentication()->set_client_identity(world.user.SerializedIdentity().ToString());
-  for (int i = 0; i < 2; ++i) *request.add_queries() = ForEndorsers({CallOf("basic")});
-  EXPECT_THAT(world.Call(request, world.user).status.message, HasSubstr("4 queries and interests"));
+  for (int i = 0; i < 100; ++i) *request.add_queries() = InChannel(i % 2 == 0 ? "other" : "mychannel");
+  EXPECT_TRUE(world.Call(request, world.admin).status.ok()) << "the signer is not the client, so each query is denied";
+  *request.add_queries() = ForPeers();
+  EXPECT_EQ(world.Call(request, world.admin).status.code, base::StatusCode::kPermissionDenied);
   EXPECT_THAT(world.Ask(ForEndorsers({})).error().content(), HasSubstr("names no chaincode"));
+}
+
+// fabric-sdk-java sends one query for each chaincode of the channel.
+TEST(Discovery, ARequestMayAskAboutAnyNumberOfChaincodes) {
+  DiscoveryWorld world;
+  discovery::Request request;
+  for (int i = 0; i < 2000; ++i) *request.add_queries() = ForEndorsers({CallOf(i % 20 == 0 ? "basic" : "absent")});
+  const discovery::Response response = world.Ask(request, world.user);
+  EXPECT_EQ(std::ranges::count_if(response.results(), &discovery::QueryResult::has_cc_query_res), 100);
+}
+
+TEST(Discovery, OnlyTheQueryThatExceedsABoundFails) {
+  const discovery::Query small = ForEndorsers({CallOf("basic")});
+  const std::size_t result_bytes = DiscoveryWorld().Ask(small).ByteSizeLong();
+  const auto times = [&](int interests) {
+    discovery::Query query;
+    for (int i = 0; i < interests; ++i) query.MergeFrom(small);
+    return query;
+  };
+  DiscoveryWorld world({.max_interests = 3, .max_response_bytes = result_bytes * 5 / 2});
+  discovery::Request request;
+  for (const auto& query : {times(4), ForEndorsers(std::vector(5000, CallOf("basic"))), times(3), small}) {
+    *request.add_queries() = query;
+  }
+  const discovery::Response response = world.Ask(request, world.user);
+  EXPECT_THAT(response.results(0).error().content(), HasSubstr("4 interests, more than the limit of 3"));
+  EXPECT_THAT(response.results(1).error().content(), HasSubstr("limit of 10000 fields"));
+  EXPECT_THAT(response.results(2).error().content(), HasSubstr("peer.maxSendMsgSize"));
+  EXPECT_TRUE(response.results(3).has_cc_query_res());
+
+  request.mutable_authentication()->set_client_identity(world.user.SerializedIdentity().ToString());
+  for (int i = 0; i < 200; ++i) *request.add_queries() = ForPeers();
+  EXPECT_EQ(world.Call(request, world.user).status.code, base::StatusCode::kResourceExhausted) << "no error fits";
 }
 
 TEST(Discovery, OneClientDoesNotUseUpAllPlaces) {
@@ -414,8 +449,35 @@ TEST(Discovery, DecodedRequestsWaitForMemoryAndGiveItBack) {
   EXPECT_EQ(held.value(), 0);
 }
 
+TEST(Discovery, LongResponsesTakeTurnsAtTheMemory) {
+  constexpr std::int64_t kMemory = 512 << 10;
+  constexpr int kCalls = 6;
+  constexpr int kQueries = 100;
+  DiscoveryWorld world;
+  endorsement::Admission admission(world.peer.executor(), world.peer.metrics(), {.memory_bytes = kMemory});
+  world.discoverer.reset();
+  const Discovery discoverer(world.peer.environment(), world.peer.server(), world.own_msp,
+                             {world.channels, world.members}, {.admission = &admission});
+  discovery::Request request;
+  request.mutable_authentication()->set_client_identity(world.user.SerializedIdentity().ToString());
+  for (int i = 0; i < kQueries; ++i) *request.add_queries() = ForEndorsers({CallOf("basic")});
+  std::vector<int> results;
+  std::vector<base::Handle> calls(kCalls);
+  for (base::Handle& call : calls) {
+    call = world.connection->Unary(DiscoveryWorld::kMethod, DiscoveryWorld::Signed(request, world.user), {},
+                                   [&](const base::UnaryResult& result) {
+                                     discovery::Response response;
+                                     response.ParseFromString(result.response.ToString());
+                                     results.push_back(response.results_size());
+                                   });
+  }
+  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return results.size() == kCalls; }, 60s));
+  EXPECT_EQ(results, std::vector(kCalls, kQueries));
+  EXPECT_GT(world.peer.metrics().CounterValue("grapevine_admission_repeated_executions", {}), 0U);
+}
+
 TEST(Discovery, AQueryThatCannotBeAnsweredGetsAnError) {
-  DiscoveryWorld world({.max_calls = 1, .max_questions = 1});
+  DiscoveryWorld world({.max_calls = 1});
   EXPECT_THAT(world.Send(base::Bytes("\xff")).status.message, HasSubstr("malformed"));
   EXPECT_THAT(world.Send(base::Bytes("\x0a\x01\xff")).status.message, HasSubstr("malformed"));
   discovery::Query query = InChannel();

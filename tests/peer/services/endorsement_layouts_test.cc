@@ -155,6 +155,19 @@ TEST(EndorsementLayouts, NoneContainsAnother) {
             std::vector<Layout>{{*groups.Find(world.principals[0].SerializeAsString())}});
 }
 
+TEST(EndorsementLayouts, ARuleThatNeedsNoSignatureHidesNoOther) {
+  LayoutWorld world;
+  for (std::size_t i = 0; i < 2; ++i) world.AddEndorser(world.network.peer(i, 0));
+  EndorserGroups groups(world.config->msp_manager(), world.endorsers);
+  const auto only = [&](std::size_t principal) {
+    return std::vector<Layout>{{*groups.Find(world.principals[principal].SerializeAsString())}};
+  };
+  const auto policy = world.Policy(OutOf(1, {OutOf(0, {SignedBy(4)}), SignedBy(0)}));
+  EXPECT_EQ(FindLayouts({policy}, groups, {}, base::Random(1)), only(0));
+  EXPECT_EQ(FindLayouts({policy, world.Policy(OutOf(0, {}))}, groups, {}, base::Random(1)), only(0));
+  EXPECT_EQ(FindLayouts({policy, world.Policy(SignedBy(4))}, groups, {}, base::Random(1)), only(4));
+}
+
 // A majority of twenty organisations has 167960 ways: whoever fails must still be replaceable.
 TEST(EndorsementLayouts, SomeRulesAreLeftOutOfLargePolicies) {
   LayoutWorld world(20);

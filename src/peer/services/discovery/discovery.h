@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "base/environment.h"
+#include "base/settings.h"
 #include "base/transport.h"
 #include "committer/channel_view.h"
 #include "msp/msp.h"
@@ -24,8 +25,11 @@ struct DiscoveryConfig {
   bool members_see_peers = false;
   // More are answered with gRPC's RESOURCE_EXHAUSTED, as are those of a client that has its share.
   std::size_t max_calls = 2500;
-  bool mutual_tls = true;           // clients are told apart by their certificates, else by their hosts
-  std::size_t max_questions = 100;  // per call: queries, and the interests in them
+  bool mutual_tls = true;  // clients are told apart by their certificates, else by their hosts
+  // A request may have any number of queries, which are answered one at a time. A query gets an error if it has more
+  // interests than this, or if its result does not fit into the response.
+  std::size_t max_interests = 100;
+  std::size_t max_response_bytes = base::kDefaultMessageBytes;
   LayoutLimits layouts{};
   bool logs_missing_endorsers = false;  // as a warning, for a development network
   bool refuses_expired = true;          // whether a client's certificate must still be valid

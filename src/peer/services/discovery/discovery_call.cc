@@ -15,6 +15,8 @@
 #include "services/discovery/discovery_access.h"
 #include "services/discovery/network_description.h"
 #include "validation/known_identities.h"
+#include "wire/decode.h"
+#include "wire/flat_message.h"
 #include "wire/in_place.h"
 
 namespace grapevine::services {
@@ -26,6 +28,13 @@ using base::StatusCode;
 using Terms = std::vector<EndorsementTerms>;
 
 constexpr char kDiscoveryDenied[] = "access denied";
+constexpr char kMalformedDiscovery[] = "the request is malformed";
+// These are fields of a discovery.Request.
+constexpr std::uint32_t kAuthenticationField = 1;
+constexpr std::uint32_t kQueriesField = 2;
+constexpr std::size_t kMaxQueryFields = 10'000;
+// A call ends with more denied queries. This bounds the work, and the response, of a client without any right.
+constexpr std::size_t kMaxDeniedQueries = 100;
 
 discovery::QueryResult ErrorResult(std::string message) {
   discovery::QueryResult result;
@@ -78,14 +87,6 @@ discovery::QueryResult DescribePeers(const std::vector<Member>& members) {
   return result;
 }
 
-std::size_t CountQuestions(const discovery::Request& request) {
-  auto questions = static_cast<std::size_t>(request.queries_size());
-  for (const discovery::Query& query : request.queries()) {
-    questions += static_cast<std::size_t>(query.cc_query().interests_size());
-  }
-  return questions;
-}
-
 Result<void> CheckUnexpired(const Result<msp::IdentityPtr>& client, std::optional<base::WallTime> now) {
   if (!client) return std::unexpected(client.error());
   if (!now || *now <= (*client)->not_after()) return {};
@@ -94,106 +95,138 @@ Result<void> CheckUnexpired(const Result<msp::IdentityPtr>& client, std::optiona
 
 }  // namespace
 
-// The request is decoded only to check its form. Until the client is authenticated, the call keeps just its bytes.
+// The call keeps the request's bytes, and decodes one query at a time. So its memory does not grow with their number.
 void DiscoveryCall::Start() {
-  constexpr std::size_t kMaxRequestFields = 10'000;
   const base::Bytes& serialized = call_->request();
   const auto signed_request = wire::ReadFlat(serialized);
-  const base::ByteView payload = signed_request ? signed_request->bytes[1] : base::ByteView();
-  discovery::Request request;
-  fields_ = wire::CountFields(request, payload, kMaxRequestFields);
-  if (fields_ > kMaxRequestFields) {
-    return Refuse(StatusCode::kResourceExhausted,
-                  fmt::format("the request has more than the limit of {} fields", kMaxRequestFields));
+  if (!signed_request) return Refuse(StatusCode::kInvalidArgument, kMalformedDiscovery);
+  const base::ByteView payload = signed_request->bytes[1];
+  base::ByteView client;
+  wire::FieldReader reader(payload);
+  while (reader.Next()) {
+    const wire::Field& field = reader.field();
+    if (field.IsBytes(kQueriesField)) largest_query_bytes_ = std::max(largest_query_bytes_, field.bytes.size());
+    if (!field.IsBytes(kAuthenticationField)) continue;
+    const auto authentication = wire::ReadFlat(field.bytes);
+    if (!authentication) return Refuse(StatusCode::kInvalidArgument, kMalformedDiscovery);
+    if (!authentication->bytes[1].empty()) client = authentication->bytes[1];
   }
-  if (!signed_request || !wire::DecodeInto(payload, request)) {
-    return Refuse(StatusCode::kInvalidArgument, "the request is malformed");
-  }
-  if (request.authentication().client_identity().empty()) {
+  if (reader.malformed()) return Refuse(StatusCode::kInvalidArgument, kMalformedDiscovery);
+  if (client.empty())
     return Refuse(StatusCode::kInvalidArgument, "access denied, the request names no client identity");
-  }
-  if (const std::size_t questions = CountQuestions(request); questions > context_.config.max_questions) {
-    return Refuse(StatusCode::kInvalidArgument, fmt::format("{} queries and interests in one request; {} are allowed",
-                                                            questions, context_.config.max_questions));
-  }
-  for (const discovery::Query& query : request.queries()) channels_.push_back(query.channel());
   signature_ = {.data = serialized.Slice(payload),
-                .identity = base::Bytes::Copy(request.authentication().client_identity()),
+                .identity = base::Bytes::Copy(client),
                 .signature = serialized.Slice(signed_request->bytes[2])};
-  AnswerNext();
+  AnswerAll();
 }
 
-// Passes the present query to `answer`. The first time, it waits for memory, and decodes the request.
-void DiscoveryCall::Decode(std::function<void(const discovery::Query&)> answer) {
-  using endorsement::AdmittedCall;
-  // A field takes up to 256 bytes, with its copy for a job and the terms that are read for it.
-  constexpr std::size_t kFieldWeight = 256 / AdmittedCall::kProposalCopies;
-  auto decode = [this, answer = std::move(answer)] {
-    if (request_.queries().empty()) (void)wire::DecodeInto(signature_.data, request_);  // Start has checked it.
-    answer(request_.queries(static_cast<int>(answered_)));
-  };
-  if (memory_ || context_.config.admission == nullptr) return decode();
-  const base::PeerInfo& peer = call_->peer();
-  memory_ = std::make_shared<AdmittedCall>(
-      *context_.config.admission,
-      PathOf(delivery::ClientOf(peer, context_.config.mutual_tls), signature_.identity, peer),
-      AdmittedCall::Kind::kEvaluation, signature_.data.size() + fields_ * kFieldWeight);
-  memory_->TakeMemory() ? decode() : memory_->AwaitMemory(std::move(decode));
+void DiscoveryCall::AnswerAll() {
+  request_ = wire::FieldReader(signature_.data);
+  TakeQuery() ? Answer() : End({});
+}
+
+// A call that waits for memory must hold none, so it discards its results and begins again.
+void DiscoveryCall::AnswerAllWithMemory() {
+  if (const auto fits = memory_->CheckLimit(); !fits)
+    return Refuse(StatusCode::kResourceExhausted, fits.error().message);
+  response_ = {};
+  denials_ = 0;
+  pending_ = memory_->AwaitMemoryAgain([this] { AnswerAll(); });
+}
+
+// Moves to the next query. Returns false if there is none.
+bool DiscoveryCall::TakeQuery() {
+  while (request_.Next()) {
+    if (request_.field().IsBytes(kQueriesField)) return true;
+  }
+  return false;
 }
 
 std::optional<base::WallTime> DiscoveryCall::TimeForExpiry() const {
   return context_.config.refuses_expired ? std::optional(context_.environment.executor.WallNow()) : std::nullopt;
 }
 
-bool DiscoveryCall::Concerns(const std::string& channel) const { return std::ranges::count(channels_, channel) > 0; }
+bool DiscoveryCall::Concerns(const std::string& channel) const {
+  return channel == channel_ || allowed_.contains(channel);
+}
 
-void DiscoveryCall::AnswerNext() {
+void DiscoveryCall::Answer() {
   checked_channel_ = nullptr;
-  if (answered_ == channels_.size()) return End({.status = {}, .response = base::Bytes(response_.Take())});
-  const std::string& name = channels_[answered_];
-  if (denied_.contains(name)) return AddError(kDiscoveryDenied);
-  if (name.empty()) return AnswerAboutPeer();
-  DiscoveryChannel* const found = context_.channels.Find(name);
-  if (found == nullptr) {
+  if (call_->is_cancelled()) return Refuse(StatusCode::kCancelled, "the client no longer waits");
+  const auto head = wire::ReadFlat(request_.field().bytes, {1});
+  if (!head) return Refuse(StatusCode::kInvalidArgument, kMalformedDiscovery);
+  channel_ = head->bytes[1];
+  if (denied_.contains(channel_)) return Deny({});
+  if (channel_.empty()) return CheckClient(nullptr);
+  DiscoveryChannel* const channel = context_.channels.Find(channel_);
+  if (channel == nullptr) {
     const bool may_come = context_.sources.opens_channels && context_.sources.opens_channels();
     return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : Deny("the peer is not in that channel");
   }
-  DiscoveryChannel& channel = *found;
-  checked_channel_ = &channel.view;
-  checked_sequence_ = channel.view.config()->sequence();
-  const auto check = [this, &channel, config = channel.view.config()] {
+  checked_channel_ = &channel->view;
+  CheckClient(channel);
+}
+
+// The signature covers all queries, so it is checked once for each configuration of a channel. Without a channel, the
+// client must be of this peer's organisation.
+void DiscoveryCall::CheckClient(DiscoveryChannel* channel) {
+  const msp::ChannelConfigPtr config = channel == nullptr ? nullptr : channel->view.config();
+  checked_sequence_ = config == nullptr ? 0 : config->sequence();
+  const auto known = allowed_.find(channel_);
+  if (known != allowed_.end() && known->second == checked_sequence_) return Decode(channel);
+  const auto check = [this, channel, config] {
     return context_.environment.workers.Run(
         base::WorkKind::kVerify,
-        [config, request = signature_, now = TimeForExpiry()] {
-          const Result<void> allowed = CheckWriter(*config, request);
-          return allowed ? CheckUnexpired(validation::DeserializeKnown(config->msp_manager(), request.identity), now)
-                         : allowed;
+        [config, own = context_.own, request = signature_, any_member = context_.config.members_see_peers,
+         now = TimeForExpiry()]() -> Result<void> {
+          if (config == nullptr) {
+            GRAPEVINE_TRY(CheckOrganization(*own, request, any_member));
+            return CheckUnexpired(endorsement::FindMember(*own, request.identity), now);
+          }
+          GRAPEVINE_TRY(CheckWriter(*config, request));
+          return CheckUnexpired(validation::DeserializeKnown(config->msp_manager(), request.identity), now);
         },
-        [this, &channel](const Result<void>& allowed) {
+        [this, channel](const Result<void>& allowed) {
           pending_.Reset();
           if (!allowed) return Deny(allowed.error().message);
-          Decode([this, &channel](const discovery::Query& query) { AnswerWhenCurrent(query, channel); });
+          allowed_[channel_] = checked_sequence_;
+          Decode(channel);
         });
   };
-  pending_ = context_.proofs.Run(signature_.identity, msp::ProofTurns::ClientAt(call_->peer()), check);
+  pending_ = config == nullptr
+                 ? check()
+                 : context_.proofs.Run(signature_.identity, msp::ProofTurns::ClientAt(call_->peer()), check);
+}
+
+// Decodes the present query and answers it. The first time, it waits for memory.
+void DiscoveryCall::Decode(DiscoveryChannel* channel) {
+  using endorsement::AdmittedCall;
+  // A field takes up to 256 bytes, with its copy for a job and the terms that are read for it.
+  constexpr std::size_t kFieldWeight = 256 / AdmittedCall::kProposalCopies;
+  constexpr std::size_t kShortestFieldBytes = 2;
+  auto decode = [this, channel] {
+    const base::ByteView bytes = request_.field().bytes;
+    query_ = {};
+    if (wire::CountFields(query_, bytes, kMaxQueryFields) > kMaxQueryFields) {
+      return AddError(fmt::format("the query has more than the limit of {} fields", kMaxQueryFields));
+    }
+    if (!wire::DecodeInto(bytes, query_)) return Refuse(StatusCode::kInvalidArgument, kMalformedDiscovery);
+    channel == nullptr ? AnswerAboutPeer(query_) : AnswerWhenCurrent(query_, *channel);
+  };
+  if (memory_ || context_.config.admission == nullptr) return decode();
+  const base::PeerInfo& peer = call_->peer();
+  const std::size_t fields = std::min(largest_query_bytes_ / kShortestFieldBytes, kMaxQueryFields);
+  memory_ = std::make_shared<AdmittedCall>(
+      *context_.config.admission,
+      PathOf(delivery::ClientOf(peer, context_.config.mutual_tls), signature_.identity, peer),
+      AdmittedCall::Kind::kEvaluation, signature_.data.size() + fields * kFieldWeight);
+  memory_->TakeMemory() ? decode() : memory_->AwaitMemory(std::move(decode));
 }
 
 // Answers which peers this one knows, whatever their channels.
-void DiscoveryCall::AnswerAboutPeer() {
-  pending_ = context_.environment.workers.Run(
-      base::WorkKind::kVerify,
-      [own = context_.own, request = signature_, any_member = context_.config.members_see_peers,
-       now = TimeForExpiry()] {
-        const Result<void> allowed = CheckOrganization(*own, request, any_member);
-        return allowed ? CheckUnexpired(endorsement::FindMember(*own, request.identity), now) : allowed;
-      },
-      [this](const Result<void>& allowed) {
-        if (!allowed) return Deny(allowed.error().message);
-        Decode([this](const discovery::Query& query) {
-          if (!query.has_local_peers()) return AddError("a query of this kind needs a channel");
-          Add(DescribePeers(Listed(context_.sources.members.Known())));
-        });
-      });
+void DiscoveryCall::AnswerAboutPeer(const discovery::Query& query) {
+  if (!query.has_local_peers()) return AddError("a query of this kind needs a channel");
+  Add(DescribePeers(Listed(context_.sources.members.Known())));
 }
 
 // Endorsement policies, the members of collections and the described configuration come from the world state.
@@ -259,6 +292,11 @@ void DiscoveryCall::ListMembers(const protos::ChaincodeInterest& filter, Discove
 
 void DiscoveryCall::FindEndorsersOf(const discovery::ChaincodeQuery& query, DiscoveryChannel& channel) {
   if (query.interests().empty()) return AddError("the query names no chaincode");
+  if (std::cmp_greater(query.interests_size(), context_.config.max_interests)) {
+    return AddError(
+        fmt::format("the query has {} interests, more than the limit of {}: divide them among several queries",
+                    query.interests_size(), context_.config.max_interests));
+  }
   ReadTerms(
       {query.interests().begin(), query.interests().end()}, channel,
       [limits = context_.config.layouts, random = context_.environment.random.Split()](
@@ -324,13 +362,13 @@ void DiscoveryCall::Add(const discovery::QueryResult& result) { AddSerialized(re
 
 // Only the log has the reason, so that no client learns which channels exist.
 void DiscoveryCall::Deny(std::string_view reason) {
-  const std::string& channel = channels_[answered_];
-  denied_.insert(channel);
+  if (++denials_ > kMaxDeniedQueries) return Refuse(StatusCode::kPermissionDenied, kDiscoveryDenied);
+  denied_.insert(channel_);
   if (!std::exchange(has_logged_denial_, true)) {
     context_.environment.log.Renamed("discovery")
         .With(base::kEventField, base::kRefusalEvent)
         .Warn("refused discovery of {} by {}: {}",
-              channel.empty() ? "local peers" : "channel '" + endorsement::ShortenForLog(channel) + "'",
+              channel_.empty() ? "local peers" : "channel '" + endorsement::ShortenForLog(channel_) + "'",
               endorsement::DescribeCreator(signature_.identity), endorsement::ShortenForLog(reason));
   }
   AddError(kDiscoveryDenied);
@@ -342,12 +380,24 @@ void DiscoveryCall::AddSerialized(base::ByteView result) {
   // A configuration block that came meanwhile may have revoked the client, so the query begins again.
   if (checked_channel_ != nullptr && checked_channel_->config()->sequence() != checked_sequence_) {
     denied_.clear();
-    return AnswerNext();
+    return Answer();
   }
-  if (memory_) memory_->AddMemory(result.size());
+  const std::size_t limit = context_.config.max_response_bytes;
+  const auto fits = [&](base::ByteView part) {
+    return response_.written().size() + wire::ElementSize(1, part.size()) <= limit;
+  };
+  std::string substitute;
+  if (!fits(result)) {
+    const std::string reason = fmt::format(
+        "the response would have more than the {} bytes of peer.maxSendMsgSize: send fewer queries at a time", limit);
+    result = substitute = ErrorResult(reason).SerializeAsString();
+    if (!fits(result)) return Refuse(StatusCode::kResourceExhausted, reason);
+  }
+  if (memory_ && !memory_->TakeForKept(result.size())) return AnswerAllWithMemory();
   response_.Element(1, result);
-  ++answered_;
-  AnswerNext();
+  if (!TakeQuery()) return End({.status = {}, .response = base::Bytes(response_.Take())});
+  // Other calls get their turns between two queries.
+  pending_ = context_.environment.executor.After(base::Duration::zero(), [this] { Answer(); });
 }
 
 void DiscoveryCall::Refuse(StatusCode code, std::string message) {

@@ -1,7 +1,10 @@
 // One request for discovery on its way to an answer: its queries one after the other. Internal to the library.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -16,6 +19,7 @@
 #include "services/discovery/discovery.h"
 #include "services/discovery/endorser_search.h"
 #include "services/discovery/member_identities.h"
+#include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::endorsement {
@@ -56,9 +60,13 @@ class DiscoveryCall {
                                                       const msp::ChannelConfig& config, std::vector<Candidate>&)>;
 
   std::optional<base::WallTime> TimeForExpiry() const;
-  void Decode(std::function<void(const discovery::Query&)> answer);
-  void AnswerNext();
-  void AnswerAboutPeer();
+  void AnswerAll();
+  void AnswerAllWithMemory();
+  bool TakeQuery();
+  void Answer();
+  void CheckClient(DiscoveryChannel* channel);
+  void Decode(DiscoveryChannel* channel);
+  void AnswerAboutPeer(const discovery::Query& query);
   void AnswerWhenCurrent(const discovery::Query& query, DiscoveryChannel& channel);
   void AnswerAboutChannel(const discovery::Query& query, DiscoveryChannel& channel);
   void DescribeChannel(DiscoveryChannel& channel);
@@ -76,13 +84,16 @@ class DiscoveryCall {
   DiscoveryContext& context_;
   std::unique_ptr<base::UnaryCall> call_;
   std::function<void()> over_;
-  std::vector<std::string> channels_;  // one for each query
-  std::set<std::string> denied_;       // the channels whose policy has refused the client
-  discovery::Request request_;         // It is empty until the client has passed a check.
-  std::size_t fields_ = 0;             // of the request
-  std::shared_ptr<endorsement::AdmittedCall> memory_;
   msp::SignedData signature_;
-  std::size_t answered_ = 0;    // so many queries
+  wire::FieldReader request_{{}};  // It stands at the present query.
+  std::size_t largest_query_bytes_ = 0;
+  std::string channel_;     // The present query names this channel, or none.
+  discovery::Query query_;  // It is decoded only when the client has passed the check for its channel.
+  // The client has passed or failed the checks of these channels. The first map has the configurations' sequences.
+  std::map<std::string, std::uint64_t> allowed_;
+  std::set<std::string> denied_;
+  std::size_t denials_ = 0;
+  std::shared_ptr<endorsement::AdmittedCall> memory_;
   wire::FieldWriter response_;  // a discovery.Response
   bool has_logged_denial_ = false;
   // The channel of the present query, and the configuration that the client is checked against. Null without a channel.

@@ -165,15 +165,17 @@ void LayoutFinder::Shorten(Layouts& layouts, std::size_t size) {
   layouts.resize(size);
 }
 
-// Keeps only the minimal layouts: endorsers that satisfy a layout also satisfy any that it contains.
+// Keeps only the minimal layouts: endorsers that satisfy a layout also satisfy any that it contains. The empty layout
+// of a rule "0 out of" replaces no other, because a transaction needs some endorsement.
 Layouts Smallest(Layouts layouts) {
   RemoveDuplicates(layouts);
   Layouts kept;
   std::size_t smaller = 0;  // so many of those kept have fewer endorsements than the one at hand
   for (Layout& layout : layouts) {
     if (!kept.empty() && kept.back().size() < layout.size()) smaller = kept.size();
-    const bool is_needless = std::any_of(kept.begin(), kept.begin() + static_cast<std::ptrdiff_t>(smaller),
-                                         [&](const Layout& other) { return std::ranges::includes(layout, other); });
+    const bool is_needless =
+        std::any_of(kept.begin(), kept.begin() + static_cast<std::ptrdiff_t>(smaller),
+                    [&](const Layout& other) { return !other.empty() && std::ranges::includes(layout, other); });
     if (!is_needless) kept.push_back(std::move(layout));
   }
   return kept;
