@@ -2,6 +2,7 @@
 // libraries' options both take them from this file. All are plain values that may be copied to any thread.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <vector>
@@ -19,6 +20,15 @@ inline constexpr Duration kDefaultBroadcastTimeout = std::chrono::seconds(30);  
 inline constexpr Duration kDefaultGatewayDialTimeout = std::chrono::minutes(2);   // peer.gateway.dialTimeout
 // This is the default of peer.gossip.election.leaderAliveThreshold.
 inline constexpr Duration kDefaultLeaderAliveThreshold = std::chrono::seconds(10);
+inline constexpr std::uint32_t kDefaultConcurrentStreams = 50'000;  // peer.maxConcurrentStreams
+
+// Returns how many bytes of blocks, private data or identities one answer of gossip carries, given the lower of
+// peer.maxRecvMsgSize and peer.maxSendMsgSize. The rest of the message is left for their names and framing. A raised
+// limit gives no larger answers, because the asking peer may have the default.
+constexpr std::uint64_t AnswerBytes(std::uint64_t message_bytes = kDefaultMessageBytes) {
+  constexpr std::uint64_t kPercentOfMessage = 64;
+  return std::min(message_bytes, kDefaultMessageBytes) * kPercentOfMessage / 100;
+}
 
 // The keys peer.limits.concurrency.* say how many calls and streams are served at a time. Zero allows any number.
 struct ServiceLimits {

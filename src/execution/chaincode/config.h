@@ -29,6 +29,8 @@ struct ChaincodeConfig {
   base::Duration startup_timeout = std::chrono::minutes(5);   // until a launched chaincode has registered
   // A proposal fails if its chaincode reads more rows of a query. All endorsers of a channel should use the same value.
   std::uint64_t total_query_limit = 100'000;
+  // A simulation fails if its read-write set grows beyond this size, as Fabric counts it. Only a positive value limits.
+  std::int64_t max_set_bytes = 0;
   bool accepts_short_histories = false;  // whether a chaincode's history may end at the peer's snapshot
   // Fabric's peers have a cache of this size for CouchDB's values.
   std::uint64_t cache_megabytes = 64;

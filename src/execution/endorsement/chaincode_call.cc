@@ -68,14 +68,14 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
   const msp::ChannelConfigPtr config = channel->config();
   const std::uint64_t collections_height = channel->collections_height({});
   pending_ = channel->OpenState(
-      [opened, config, proposal = proposal_,
+      [opened, config, proposal = proposal_, max_set_bytes = context_.config.keys.max_set_bytes,
        &workers = context_.environment.workers](Result<std::shared_ptr<const committer::StateView>> state) {
         if (!state) {
           *opened = std::unexpected(state.error());
           return;
         }
-        *opened = std::make_shared<Scope>(workers, config,
-                                          std::make_shared<Simulation>(std::move(*state), proposal->transaction_id));
+        *opened = std::make_shared<Scope>(
+            workers, config, std::make_shared<Simulation>(std::move(*state), proposal->transaction_id, max_set_bytes));
         (**opened)->signers = validation::SignersOfRequest(config->msp_manager(), proposal->request);
       },
       [this, opened, name, config, collections_height] {
@@ -97,8 +97,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
 void ChaincodeCall::CheckAccess() {
   if (IsSystemChaincode(chaincode_)) return CallSystemChaincode();
   // The signers are known already, so only the roles of a few identities remain to be checked.
-  const auto allowed =
-      endorsement::CheckAccess(*scope_->config, "peer/ChaincodeToChaincode", "Writers", scope_->signers);
+  const auto allowed = endorsement::CheckAccess(*scope_->config, "peer/ChaincodeToChaincode", scope_->signers);
   if (!allowed) return respond_(std::unexpected(allowed.error()));
   invocation_ =
       std::make_unique<Invocation>(context_, proposal_, scope_, chaincode_, input_, [this](Result<Message> message) {

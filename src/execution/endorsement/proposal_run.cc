@@ -238,7 +238,8 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
                                                      .organization = context_.parts.msp->id(),
                                                      .packages = context_.installed(),
                                                      .known = caches_->FindChaincode(chaincode),
-                                                     .is_evaluation = is_evaluation_});
+                                                     .is_evaluation = is_evaluation_,
+                                                     .max_set_bytes = context_.config.keys.max_set_bytes});
   if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace) {
     return LookUpId(found, std::move(check));
   }
@@ -283,7 +284,7 @@ bool ProposalRun::IsNew(const committer::StateView& state, LookUp& found) {
 
 void ProposalRun::LookUpIn(std::shared_ptr<const committer::StateView> state, LookUp& found) {
   const Proposal& proposal = **found.proposal;
-  found.simulation = std::make_shared<Simulation>(std::move(state), proposal.transaction_id);
+  found.simulation = std::make_shared<Simulation>(std::move(state), proposal.transaction_id, found.max_set_bytes);
   if (found.is_evaluation) found.simulation->IgnoreReads();
   if (IsNew(found.simulation->state(), found) && proposal.access && !IsSystemChaincode(proposal.chaincode)) {
     found.invocable = FindChaincode(proposal.chaincode, found);
@@ -530,8 +531,9 @@ void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
 // ---- The answer
 
 void ProposalRun::Respond(protos::Response response) {
-  // Writes still need their checks.
-  const bool only_reads = scope_ == nullptr || (scope_->jobs.is_idle() && !scope_->simulation->has_writes());
+  // Writes still need their checks, and a set that is too large its error.
+  const bool only_reads = scope_ == nullptr || (scope_->jobs.is_idle() && !scope_->simulation->has_writes() &&
+                                                scope_->simulation->CheckSize());
   if (is_evaluation_ && only_reads && config_ != nullptr && response.status() < kFirstFailure) {
     if (!CheckPlugin()) return;
     is_successful_ = true;

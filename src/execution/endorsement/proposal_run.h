@@ -79,6 +79,7 @@ class ProposalRun {
     std::shared_ptr<const chaincode::PackageList> packages;
     KnownChaincodePtr known;  // by chance the chaincode that is invoked
     bool is_evaluation = false;
+    std::int64_t max_set_bytes = 0;
 
     CheckedProposal proposal{};
     std::shared_ptr<Simulation> simulation{};  // null if the state is not readable

@@ -53,7 +53,10 @@ void AddWrites(const std::vector<KeyLog::Entry>& writes, FieldWriter& rwset) {
 void RangeRecord::Add(ByteView key, const state::Version& version) {
   end_ = key;
   tree_.Add(key, version);
-  if (++count_ > kMaxDegree) {
+  unhashed_bytes_ += SetSize::OfRow(key);
+  const std::uint64_t hashed = ++count_ % (kMaxDegree + 1) == 0 ? std::exchange(unhashed_bytes_, 0) : 0;
+  if (size_ != nullptr) size_->Add(SetSize::OfRow(key), hashed);
+  if (has_summary()) {
     rows_.clear();
   } else {
     rows_ += FieldWriter().Element(1, VersionField(std::move(FieldWriter().Bytes(1, key)), version)).Take();
@@ -69,15 +72,19 @@ std::string RangeRecord::Bounds() const {
   return FieldWriter().Bytes(1, start_).Bytes(2, end_).Integer(3, exhausted_ ? 1 : 0).Take();
 }
 
+std::string RangeRecord::Summary() const {
+  state::MerkleTree tree = tree_;
+  tree.Finish();
+  FieldWriter summary;
+  summary.Integer(1, kMaxDegree).Integer(2, tree.level());
+  for (const std::string& hash : tree.hashes()) summary.Element(3, hash);
+  return summary.Take();
+}
+
 std::string RangeRecord::Serialize() const {
   std::string info = Bounds();
-  if (count_ > kMaxDegree) {
-    state::MerkleTree tree = tree_;
-    tree.Finish();
-    FieldWriter summary;
-    summary.Integer(1, kMaxDegree).Integer(2, tree.level());
-    for (const std::string& hash : tree.hashes()) summary.Element(3, hash);
-    info += FieldWriter().Element(5, summary.Take()).Take();
+  if (has_summary()) {
+    info += FieldWriter().Element(5, Summary()).Take();
   } else if (count_ > 0) {
     info += FieldWriter().Element(4, rows_).Take();
   }
@@ -109,9 +116,9 @@ void ReadWriteSetBuilder::WriteMetadata(ByteView name_space, ByteView key, ByteV
   At(name_space).metadata_writes.Set(key, FieldWriter().Bytes(1, key).Element(2, MetadataEntry(name, value)).Take());
 }
 
-RangeRecord& ReadWriteSetBuilder::OpenRange(ByteView name_space, ByteView start) {
+RangeRecord& ReadWriteSetBuilder::OpenRange(ByteView name_space, ByteView start, SetSize* size) {
   At(name_space);
-  return ranges_.emplace_back(name_space, start);
+  return ranges_.emplace_back(name_space, start, size);
 }
 
 void ReadWriteSetBuilder::ReadHashed(ByteView name_space, ByteView collection, ByteView key,
@@ -140,6 +147,17 @@ void ReadWriteSetBuilder::WritePrivateMetadata(ByteView name_space, ByteView col
 }
 
 // ---- Building
+
+ReadWriteSetBuilder::Summaries ReadWriteSetBuilder::MeasureSummaries() const {
+  Summaries summaries;
+  std::set<std::pair<std::string, std::string>> known;
+  for (const RangeRecord& range : ranges_) {
+    if (!range.has_summary()) continue;
+    summaries.replaced_bytes += range.unhashed_bytes();
+    if (known.emplace(range.name_space(), range.Bounds()).second) summaries.bytes += range.Summary().size();
+  }
+  return summaries;
+}
 
 ReadWriteSetBuilder::Sets ReadWriteSetBuilder::Build() const {
   Sets sets;

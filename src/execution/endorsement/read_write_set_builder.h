@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "endorsement/key_log.h"
+#include "endorsement/set_size.h"
 #include "state/merkle_tree.h"
 #include "state/state_reader.h"
 
@@ -21,7 +22,9 @@ namespace grapevine::endorsement {
 // Rows of a range query, as far as it was read.
 class RangeRecord {
  public:
-  RangeRecord(base::ByteView name_space, base::ByteView start) : name_space_(name_space), start_(start) {}
+  // `size` counts the rows. It is borrowed, and may be null.
+  RangeRecord(base::ByteView name_space, base::ByteView start, SetSize* size = nullptr)
+      : name_space_(name_space), start_(start), size_(size) {}
 
   void Add(base::ByteView key, const state::Version& version);
   // There is no further row before `end`, as the query has it.
@@ -33,14 +36,22 @@ class RangeRecord {
   // The whole one.
   std::string Serialize() const;
 
+  // Returns what SetSize counts for the rows that are not hashed into the summary yet.
+  std::uint64_t unhashed_bytes() const { return unhashed_bytes_; }
+  bool has_summary() const { return count_ > kMaxDegree; }
+  // Returns a serialised kvrwset.QueryReadsMerkleSummary.
+  std::string Summary() const;
+
  private:
   static constexpr std::uint32_t kMaxDegree = 50;  // more rows than that are summarised
 
   std::string name_space_;
   std::string start_;
+  SetSize* size_;
   std::string end_;
   bool exhausted_ = false;
   std::uint64_t count_ = 0;
+  std::uint64_t unhashed_bytes_ = 0;
   std::string rows_;  // serialised, until there are too many
   state::MerkleTree tree_{kMaxDegree};
 };
@@ -62,7 +73,7 @@ class ReadWriteSetBuilder {
   void WriteMetadata(base::ByteView name_space, base::ByteView key, base::ByteView name, base::ByteView value);
   // Adds the record of a range query; records keep the order of the calls. The reference is valid as long as this
   // object.
-  RangeRecord& OpenRange(base::ByteView name_space, base::ByteView start);
+  RangeRecord& OpenRange(base::ByteView name_space, base::ByteView start, SetSize* size = nullptr);
 
   // These record reads and writes in a collection. Keys are given unhashed.
   void ReadHashed(base::ByteView name_space, base::ByteView collection, base::ByteView key,
@@ -78,6 +89,13 @@ class ReadWriteSetBuilder {
     std::vector<PrivateSet> private_sets;
   };
   Sets Build() const;
+
+  // Says what SetSize counts more, and what less, once the long ranges are summarised.
+  struct Summaries {
+    std::uint64_t bytes = 0;
+    std::uint64_t replaced_bytes = 0;
+  };
+  Summaries MeasureSummaries() const;
 
  private:
   using Entries = KeyLog;  // by plain key, serialised

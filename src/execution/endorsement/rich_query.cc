@@ -163,7 +163,7 @@ class RichRows final : public RowSource {
     if (rows_.empty()) return std::nullopt;
     Row row = std::move(rows_.front());
     rows_.pop_front();
-    if (query_.collection.empty()) simulation_.AddRead(query_.chaincode, row.place.id, row.version);
+    if (query_.collection.empty()) GRAPEVINE_TRY(simulation_.AddRead(query_.chaincode, row.place.id, row.version));
     given_.Clear();
     given_.Bytes(1, query_.chaincode).Bytes(2, row.place.id).Bytes(3, row.value);
     last_ = std::move(row.place);

@@ -30,24 +30,39 @@ std::optional<state::Version> VersionOf(const std::optional<StoredValue>& value)
   return value ? std::optional(value->version) : std::nullopt;
 }
 
+std::uint64_t SizeOfMetadata(ByteView metadata) {
+  std::uint64_t bytes = 0;
+  for (const auto& [name, value] : MetadataEntries(metadata)) bytes += SetSize::OfMetadata(name, value);
+  return bytes;
+}
+
 }  // namespace
 
 // ---- The public state
 
 Result<std::optional<StoredValue>> Simulation::Get(ByteView name_space, ByteView key) {
   auto value = state_->Get(name_space, key);
-  if (value && records_reads_) sets_.Read(name_space, key, VersionOf(*value));
+  if (value) GRAPEVINE_TRY(AddRead(name_space, key, VersionOf(*value)));
   return value;
+}
+
+Result<void> Simulation::AddRead(ByteView name_space, ByteView key, const std::optional<state::Version>& version) {
+  if (!records_reads_) return {};
+  GRAPEVINE_TRY(size_.Read({name_space, {}, key}));
+  sets_.Read(name_space, key, version);
+  return {};
 }
 
 Result<void> Simulation::Put(ByteView name_space, ByteView key, ByteView value) {
   GRAPEVINE_TRY(BeginWrite(name_space, {}, key));
+  GRAPEVINE_TRY(size_.Write({name_space, {}, key}, value));
   sets_.Write(name_space, key, value);
   return {};
 }
 
 Result<void> Simulation::PutMetadata(ByteView name_space, ByteView key, ByteView name, ByteView value) {
   GRAPEVINE_TRY(BeginWrite(name_space, {}, key));
+  GRAPEVINE_TRY(size_.WriteMetadata({name_space, {}, key}, name, value));
   sets_.WriteMetadata(name_space, key, name, value);
   new_policies_[{std::string(name_space), "", std::string(key)}] = name == kPolicyEntry ? value : ByteView();
   return {};
@@ -57,7 +72,9 @@ Result<void> Simulation::PutMetadata(ByteView name_space, ByteView key, ByteView
 
 Result<std::optional<StoredValue>> Simulation::GetPrivateHash(ByteView name_space, ByteView collection, ByteView key) {
   auto hashed = state_->Get(state::HashedNamespace(name_space, collection), crypto::Sha256(key).view());
-  if (hashed) sets_.ReadHashed(name_space, collection, key, VersionOf(*hashed));
+  if (!hashed) return hashed;
+  GRAPEVINE_TRY(size_.Read({name_space, collection, key}));
+  sets_.ReadHashed(name_space, collection, key, VersionOf(*hashed));
   return hashed;
 }
 
@@ -74,6 +91,7 @@ Result<std::optional<std::string>> Simulation::GetPrivate(ByteView name_space, B
     }
     value = std::move(held->value);
   }
+  GRAPEVINE_TRY(size_.Read({name_space, collection, key}));
   sets_.ReadHashed(name_space, collection, key, VersionOf(hashed));
   read_collections_.emplace(name_space, collection);
   return value;
@@ -81,12 +99,14 @@ Result<std::optional<std::string>> Simulation::GetPrivate(ByteView name_space, B
 
 Result<void> Simulation::PutPrivate(ByteView name_space, ByteView collection, ByteView key, ByteView value) {
   GRAPEVINE_TRY(BeginWrite(name_space, collection, key));
+  GRAPEVINE_TRY(size_.Write({name_space, collection, key}, value));
   sets_.WritePrivate(name_space, collection, key, value, false);
   return {};
 }
 
 Result<void> Simulation::PurgePrivate(ByteView name_space, ByteView collection, ByteView key) {
   GRAPEVINE_TRY(BeginWrite(name_space, collection, key));
+  GRAPEVINE_TRY(size_.Write({name_space, collection, key}, {}));
   sets_.WritePrivate(name_space, collection, key, {}, true);
   return {};
 }
@@ -94,6 +114,7 @@ Result<void> Simulation::PurgePrivate(ByteView name_space, ByteView collection, 
 Result<void> Simulation::PutPrivateMetadata(ByteView name_space, ByteView collection, ByteView key, ByteView name,
                                             ByteView value) {
   GRAPEVINE_TRY(BeginWrite(name_space, collection, key));
+  GRAPEVINE_TRY(size_.WriteMetadata({name_space, collection, key}, name, value));
   sets_.WritePrivateMetadata(name_space, collection, key, name, value);
   new_policies_[{std::string(name_space), std::string(collection), std::string(key)}] =
       name == kPolicyEntry ? value : ByteView();
@@ -111,6 +132,7 @@ Result<void> Simulation::BeginWrite(ByteView name_space, ByteView collection, By
     return Unsupported("Transaction has already performed queries on pvt data. Writes are not allowed");
   }
   if (has_page_) return Unsupported("Transaction has already performed a paginated query. Writes are not allowed");
+  GRAPEVINE_TRY(CheckSize());
   auto keys = written_.find(std::tuple(name_space, collection));
   if (keys == written_.end()) keys = written_.emplace(std::tuple(name_space, collection), KeyLog()).first;
   keys->second.Set(key);
@@ -132,6 +154,7 @@ Result<void> Simulation::BeginPrivateQuery() {
 // ---- The end
 
 Result<SimulationResults> Simulation::Finish() const {
+  GRAPEVINE_TRY(CheckSize());
   // Validators that meet such a policy stop for good.
   for (const auto& [key, policy] : new_policies_) {
     if (auto decoded = wire::Decode<::common::SignaturePolicyEnvelope>(policy); !decoded) {
@@ -144,13 +167,19 @@ Result<SimulationResults> Simulation::Finish() const {
     }
   }
   ReadWriteSetBuilder::Sets sets = sets_.Build();
-  GRAPEVINE_ASSIGN(auto&& interest, Interest(sets.namespaces));
+  std::uint64_t metadata_bytes = 0;
+  GRAPEVINE_ASSIGN(auto&& interest, Interest(sets.namespaces, metadata_bytes));
+  if (size_.has_limit()) {
+    const ReadWriteSetBuilder::Summaries summaries = sets_.MeasureSummaries();
+    GRAPEVINE_TRY(size_.Check(metadata_bytes + summaries.bytes, summaries.replaced_bytes));
+  }
   return SimulationResults{.results = std::move(sets.results),
                            .interest = std::move(interest),
                            .private_sets = std::move(sets.private_sets)};
 }
 
-Result<protos::ChaincodeInterest> Simulation::Interest(const std::vector<std::string>& namespaces) const {
+Result<protos::ChaincodeInterest> Simulation::Interest(const std::vector<std::string>& namespaces,
+                                                       std::uint64_t& metadata_bytes) const {
   InterestBuilder interest(namespaces);
   for (const auto& [place, keys] : written_) {
     const auto& [name_space, collection] = place;
@@ -164,6 +193,7 @@ Result<protos::ChaincodeInterest> Simulation::Interest(const std::vector<std::st
       const auto committed = collection.empty() ? state_->Get(stored_in, write.key)
                                                 : state_->Get(stored_in, crypto::Sha256(write.key).view());
       if (!committed) return std::unexpected(committed.error());
+      if (*committed && size_.has_limit()) metadata_bytes += SizeOfMetadata((*committed)->metadata);
       const auto policy = *committed ? FindPolicy((*committed)->metadata) : std::nullopt;
       GRAPEVINE_TRY(interest.AddWrite(name_space, collection, policy));
     }

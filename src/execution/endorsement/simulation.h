@@ -4,6 +4,7 @@
 // Committed data only: what the transaction writes is not read back.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -17,6 +18,7 @@
 #include "base/result.h"
 #include "committer/state_view.h"
 #include "endorsement/read_write_set_builder.h"
+#include "endorsement/set_size.h"
 #include "peer/interest.pb.h"
 #include "state/state_reader.h"
 
@@ -32,13 +34,18 @@ struct SimulationResults {
 // errors reach chaincodes and are those of Fabric's peers.
 class Simulation {
  public:
-  Simulation(std::shared_ptr<const committer::StateView> state, std::string transaction_id)
-      : state_(std::move(state)), transaction_id_(std::move(transaction_id)) {}
+  // A positive `max_set_bytes` limits the read-write set. Beyond it nothing more is recorded, and Finish fails.
+  Simulation(std::shared_ptr<const committer::StateView> state, std::string transaction_id,
+             std::int64_t max_set_bytes = 0)
+      : state_(std::move(state)), transaction_id_(std::move(transaction_id)), size_(max_set_bytes) {}
+  Simulation(const Simulation&) = delete;
+  Simulation& operator=(const Simulation&) = delete;
 
   // Stops recording public reads, for a transaction that is only evaluated. The result must not be signed then.
   void IgnoreReads() { records_reads_ = false; }
   bool records_reads() const { return records_reads_; }
   bool has_writes() const { return !written_.empty(); }
+  base::Result<void> CheckSize() const { return size_.Check(); }
 
   // Gives access to the state without recording the reads.
   const committer::StateView& state() const { return *state_; }
@@ -67,11 +74,13 @@ class Simulation {
   base::Result<void> BeginPage();
   base::Result<void> BeginPrivateQuery();
   // A row of a query whose rows are recorded as if they had been read one by one.
-  void AddRead(base::ByteView name_space, base::ByteView key, const state::Version& version) {
-    if (records_reads_) sets_.Read(name_space, key, version);
+  base::Result<void> AddRead(base::ByteView name_space, base::ByteView key,
+                             const std::optional<state::Version>& version);
+  // Opens the record of a range query, which the reader of its rows fills. CheckSize tells whether they fit.
+  RangeRecord& OpenRange(base::ByteView name_space, base::ByteView start, base::ByteView end = {}) {
+    size_.OpenRange(start, end);
+    return sets_.OpenRange(name_space, start, &size_);
   }
-  // Opens the record of a range query, which the reader of its rows fills.
-  RangeRecord& OpenRange(base::ByteView name_space, base::ByteView start) { return sets_.OpenRange(name_space, start); }
 
   // What came of it. kInvalid if nobody may endorse that.
   base::Result<SimulationResults> Finish() const;
@@ -82,10 +91,13 @@ class Simulation {
 
   std::unexpected<base::Error> Unsupported(const char* reason) const;
   base::Result<void> BeginWrite(base::ByteView name_space, base::ByteView collection, base::ByteView key);
-  base::Result<protos::ChaincodeInterest> Interest(const std::vector<std::string>& namespaces) const;
+  // Adds to `metadata_bytes` what SetSize counts for the committed metadata of the written keys.
+  base::Result<protos::ChaincodeInterest> Interest(const std::vector<std::string>& namespaces,
+                                                   std::uint64_t& metadata_bytes) const;
 
   std::shared_ptr<const committer::StateView> state_;
   const std::string transaction_id_;
+  SetSize size_;
   ReadWriteSetBuilder sets_;
   std::map<std::tuple<std::string, std::string>, KeyLog, std::less<>> written_;  // by namespace and collection
   std::map<Key, std::string> new_policies_;                                      // by key

@@ -58,15 +58,16 @@ class PublicRange final : public RowSource {
  public:
   PublicRange(Simulation& simulation, StateDatabase database, std::string chaincode, std::string start, std::string end,
               std::size_t max_rows_at_once)
-      : state_(simulation.state()),
+      : simulation_(simulation),
         database_(database),
         max_rows_at_once_(max_rows_at_once),
-        record_(simulation.records_reads() ? &simulation.OpenRange(chaincode, start) : nullptr),
+        record_(simulation.records_reads() ? &simulation.OpenRange(chaincode, start, end) : nullptr),
         chaincode_(std::move(chaincode)),
         next_(std::move(start)),
         end_(std::move(end)) {}
 
   Result<std::optional<ByteView>> Next() override {
+    GRAPEVINE_TRY(simulation_.CheckSize());
     if (rows_left() == 0) {
       GRAPEVINE_TRY(Read());
     }
@@ -122,7 +123,8 @@ class PublicRange final : public RowSource {
       const std::size_t max_bytes = rows_.size() < kRowsReadAtOnce ? kBytesReadAtOnce : kMaxBytesReadAhead;
       return rows_.size() < wanted && encoded_.written().size() < max_bytes;
     };
-    const auto scanned = state_.Scan(chaincode_, next_, end_, [&](ByteView key, const state::StoredValue& value) {
+    const committer::StateView& state = simulation_.state();
+    const auto scanned = state.Scan(chaincode_, next_, end_, [&](ByteView key, const state::StoredValue& value) {
       const std::size_t begin = encoded_.written().size();
       AppendRow(encoded_, database_, chaincode_, key, value.value);
       rows_.push_back({value.version, begin, encoded_.written().size()});
@@ -134,7 +136,7 @@ class PublicRange final : public RowSource {
     return {};
   }
 
-  const committer::StateView& state_;
+  Simulation& simulation_;
   const StateDatabase database_;
   const std::size_t max_rows_at_once_;
   RangeRecord* const record_;  // null if reads are not recorded

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
 #include <string>
 #include <string_view>
@@ -165,6 +166,11 @@ class Checker {
   }
 
   void CheckTransport() {
+    // Fabric does not start either.
+    if (!std::in_range<std::uint32_t>(configuration_.max_concurrent_streams)) {
+      Error("peer.maxConcurrentStreams", fmt::format("must be between 0 and {}", UINT32_MAX),
+            "correct it, or remove the key");
+    }
     const KeepaliveConfig& keepalive = configuration_.keepalive;
     // The servers are other peers, whose own setting counts; usually all have the same.
     if (keepalive.client_interval < keepalive.server_min_interval) {

@@ -5,6 +5,7 @@
 // peer, however it is configured. docs/reference/configuration.md explains each key.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -233,6 +234,7 @@ struct Configuration {
   base::Duration max_connection_age = 0s;                               // grapevine.maxConnectionAge; 0: unlimited
   std::uint64_t max_receive_bytes = base::kDefaultMessageBytes;         // the largest message
   std::uint64_t max_send_bytes = base::kDefaultMessageBytes;
+  std::int64_t max_concurrent_streams = base::kDefaultConcurrentStreams;  // see StreamsPerConnection
   TlsConfig tls;
   KeepaliveConfig keepalive;
   ProxyVariables proxy;
@@ -302,6 +304,18 @@ inline void DeriveLeaderDefaults(Configuration& configuration) {
 // Returns how far a proposal's timestamp may be from this peer's clock. Zero means that there is no limit.
 inline base::Duration ProposalTimeWindow(const Configuration& configuration) {
   return configuration.checks_proposal_times ? configuration.authentication_time_window : base::Duration::zero();
+}
+
+// Returns how many streams a client may have open on one connection. As in Fabric, 0 stands for 2500.
+inline std::uint32_t StreamsPerConnection(const Configuration& configuration) {
+  constexpr std::uint32_t kStreamsOfFabric = 2500;
+  const std::int64_t streams = configuration.max_concurrent_streams;
+  return streams == 0 ? kStreamsOfFabric : static_cast<std::uint32_t>(streams);
+}
+
+// Returns the size of gossip's answers, which fit the limits of another peer with the same configuration.
+inline std::uint64_t GossipAnswerBytes(const Configuration& configuration) {
+  return base::AnswerBytes(std::min(configuration.max_receive_bytes, configuration.max_send_bytes));
 }
 
 // Returns the folder into which channel snapshots are written.

@@ -77,6 +77,8 @@ constexpr ConfigKey Switch(ConfigKey key) {
 }
 
 constexpr std::string_view kPinKey = "peer.BCCSP.PKCS11.Pin";
+constexpr std::string_view kSlowsSenders =
+    "a peer that sends faster than this one reads is slowed down by recvBuffSize, and not disconnected; since 3.1.6";
 
 constexpr ConfigKey kKeys[] = {
     // The peer's identity, and the location of its files.
@@ -169,6 +171,9 @@ constexpr ConfigKey kKeys[] = {
     {"peer.maxRecvMsgSize", kUnlessPositive, "transport", &At<&C::max_receive_bytes>,
      "largest message received, in bytes"},
     {"peer.maxSendMsgSize", kUnlessPositive, "transport", &At<&C::max_send_bytes>, "largest message sent, in bytes"},
+    {"peer.maxConcurrentStreams", kWhenAbsent, "transport", &At<&C::max_concurrent_streams>,
+     "calls that a client may have open on one connection, up to 4294967295; its further calls wait; 0: 2500, as in "
+     "Fabric; since 3.1.6"},
     {"peer.tls.enabled", kRaw, "transport", &At<&C::tls, &T::enabled>, "TLS on every connection"},
     {"peer.tls.clientAuthRequired", kRaw, "transport", &At<&C::tls, &T::client_auth_required>,
      "clients must present a certificate of a known CA; the peer presents one to orderers"},
@@ -245,6 +250,8 @@ constexpr ConfigKey kKeys[] = {
      "timeout of the ping when connecting, and of each step of the handshake"},
     {"peer.gossip.recvBuffSize", kUnlessPositive, "comm", &At<&C::gossip, &G::receive_buffer_messages>,
      "messages per connection, received and not yet dispatched"},
+    {"peer.gossip.maxRecvBytesInFlight", kIgnored, "-", {}, kSlowsSenders},
+    {"peer.gossip.maxRecvBytesTotal", kIgnored, "-", {}, kSlowsSenders},
     {"peer.gossip.sendBuffSize", kUnlessPositive, "comm", &At<&C::gossip, &G::send_buffer_messages>,
      "messages per connection that wait to be sent"},
     {"peer.gossip.publishCertPeriod", kUnlessPositive, "discovery", &At<&C::gossip, &G::publish_cert_period>,
@@ -420,6 +427,9 @@ constexpr ConfigKey kKeys[] = {
      &At<&C::chaincode, &H::max_read_batch>, "keys in one message; since 3.1"},
     {"ledger.state.totalQueryLimit", kUnlessPositive, "chaincode", &At<&C::chaincode, &H::total_query_limit>,
      "a call fails if its chaincode reads more rows of a query; all peers of a channel should have the same value"},
+    {"ledger.state.maxRWSetSize", kWhenAbsent, "chaincode", &At<&C::chaincode, &H::max_set_bytes>,
+     "a simulation fails if its read-write set has more bytes, as Fabric counts them; validation has no such limit; 0 "
+     "or less: no limit; since 3.1.6"},
     {"grapevine.acceptShortHistories", kRaw, "chaincode", &At<&C::chaincode, &H::accepts_short_histories>,
      "after a join from a snapshot, a chaincode's history of a key ends there, as in Fabric, instead of failing"},
     {"ledger.state.couchDBConfig.cacheSize", kWhenAbsent, "chaincode", &At<&C::chaincode, &H::cache_megabytes>,
@@ -561,11 +571,13 @@ constexpr NotApplicablePart kNotApplicable[] = {
     {"ledger.pvtdataStore.deprioritizedDataReconcilerInterval", "all missing private data is asked for alike"},
     {"ledger.pvtdataStore.purgeInterval", "private data is purged with each block"},
     {"ledger.state.couchDBConfig", "the world state is kept in LevelDB; only cacheSize is read"},
+    {"orderer", "concerns Fabric's command line only"},
     {"peer.adminService", "Fabric has had none since 2.0"},
     {"peer.client", "concerns Fabric's command line only"},
     {"peer.events", "applications get blocks at peer.listenAddress, as from Fabric since 1.3"},
     {"peer.gomaxprocs", "it concerns Go's runtime"},
     {"peer.profile", "there is no profiling endpoint"},
+    {"peer.tls.handshakeTimeShift", "concerns Fabric's command line only"},
     {"peer.tls.serverhostoverride", "concerns Fabric's command line only"},
     {"peer.validatorPoolSize", "as many transactions are validated at a time as there are processors"},
 };

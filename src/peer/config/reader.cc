@@ -30,6 +30,7 @@ namespace {
 constexpr std::int64_t kMaxCount = 2'147'483'647;
 constexpr std::size_t kMaxKeyLength = 200;  // that is compared with the known ones
 constexpr std::size_t kMaxGroups = 1000;    // in a list
+constexpr std::string_view kSetLimitKey = "ledger.state.maxRWSetSize";
 
 // Adds a warning for each key without effect whose value asks for something that Fabric's sample file does not.
 // `reading` has the configuration that was read from `values`.
@@ -242,8 +243,22 @@ class Reader {
 
   void Store(const ConfigKey& key, const std::string& text, std::int64_t& (*place)(Configuration&)) {
     const auto value = ParseInteger(text);
+    if (key.name == kSetLimitKey) return StoreSetLimit(text, value, place(reading_.configuration));
     if (!value) return Unreadable(key, text, value.error());
     place(reading_.configuration) = *value;
+  }
+
+  // Fabric's peer starts with any value of this key. A slip must not lift the limit unnoticed.
+  void StoreSetLimit(const std::string& text, const base::Result<std::int64_t>& value, std::int64_t& limit) {
+    constexpr std::int64_t kLimitOfFabric = 100 << 20;
+    limit = value.value_or(kLimitOfFabric);
+    if (!value) {
+      Add(Severity::kWarning, kSetLimitKey, text,
+          fmt::format("{}, so {} is used, as in Fabric", value.error().message, limit), "correct it");
+    } else if (limit < 0) {
+      Add(Severity::kWarning, kSetLimitKey, text, "is negative, so there is no limit, as in Fabric",
+          "set a positive value, or 0 if that is meant");
+    }
   }
 
   template <typename Flag>

@@ -64,6 +64,7 @@ rpc::SessionLimits LimitsOf(const config::Configuration& configuration) {
   rpc::SessionLimits limits;
   limits.max_receive_message_bytes = configuration.max_receive_bytes;
   limits.max_send_message_bytes = configuration.max_send_bytes;
+  limits.max_concurrent_streams = config::StreamsPerConnection(configuration);
   return limits;
 }
 

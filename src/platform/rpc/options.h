@@ -39,7 +39,7 @@ struct SessionLimits {
   std::size_t max_send_message_bytes = base::kDefaultMessageBytes;
   // Opened by the remote. Applications share one connection for all their calls, most of which wait: this is more than
   // all services of a peer together give to one client.
-  std::uint32_t max_concurrent_streams = 50'000;
+  std::uint32_t max_concurrent_streams = base::kDefaultConcurrentStreams;
   // Client: after so many calls a connection ends in good order, for a new one. HTTP/2 has no numbers for more.
   std::uint32_t max_calls = 1U << 30;
   // A call with more metadata is refused. At most 64 KiB are announced, because nghttp2 ends the connection at a single

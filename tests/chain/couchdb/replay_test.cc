@@ -119,5 +119,24 @@ TEST(CouchDbQueries, AnswersEndWhenTheyPassWhatChaincodesTake) {
   }
 }
 
+TEST(CouchDbQueries, ASetOverItsLimitIsNotEndorsedEvenIfTheChaincodeIgnoresTheError) {
+  Peer peer({.name = "cc"}, {.keys = {.max_set_bytes = 10'000}, .implicit_collections = {}});
+  for (int i = 0; i < 30; ++i) peer.Commit({peer.Endorse(RunPassThrough, {"put", std::to_string(i), "{}"})});
+  const Chaincode ignore = [](Stub& stub, const Arguments& arguments) {
+    try {
+      if (arguments.at(0) == "query") stub.Query(R"({"selector":{}})", {}, "");
+      stub.Put("key", arguments.at(0));
+    } catch (const ChaincodeError&) {
+      return std::string("ignored");
+    }
+    return std::string("done");
+  };
+  EXPECT_EQ(peer.Endorse(ignore, {std::string(5000, 'x')}).payload, "done");
+  for (const Endorsed& endorsed : {peer.Endorse(ignore, {std::string(10'000, 'x')}), peer.Endorse(ignore, {"query"})}) {
+    EXPECT_EQ(endorsed.status, 500);
+    EXPECT_THAT(endorsed.message, HasSubstr("allowed size 10000 of ledger.state.maxRWSetSize"));
+  }
+}
+
 }  // namespace
 }  // namespace grapevine::couchdb_answers

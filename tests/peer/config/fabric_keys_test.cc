@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <string>
@@ -70,7 +71,7 @@ std::string ClassOfChange(const std::string& name, const ConfigReading& before, 
 
 TEST(FabricKeysTest, EachIsHonouredOrIgnoredWithAReasonOrRefused) {
   const std::vector<FabricKey> keys = FabricKeys();
-  ASSERT_EQ(keys.size(), 188U);
+  ASSERT_EQ(keys.size(), 192U);
   const ConfigValues sample = FabricSample();
   const ConfigValues with_token = WithYaml(sample, "peer.BCCSP.Default", "PKCS11");
   const ConfigReading sample_reading = ReadConfiguration(sample);
@@ -102,6 +103,41 @@ TEST(FabricKeysTest, TheSampleFilesSince22HaveNoWarning) {
   EXPECT_THAT(Objections(reading.findings), ::testing::IsEmpty());
   EXPECT_EQ(reading.configuration.system_chaincodes, SystemChaincodeKeys());
   EXPECT_TRUE(ServesGateway(reading.configuration));
+}
+
+TEST(FabricKeysTest, TheKeysOfItsCommandLineAreKnown) {
+  const ConfigValues values = WithVariables({}, {{"CORE_ORDERER_ADDRESS", "orderer:7050"},
+                                                 {"CORE_ORDERER_TLS_ROOTCERT_FILE", "ca.pem"},
+                                                 {"CORE_PEER_TLS_HANDSHAKETIMESHIFT", "1h"}});
+  EXPECT_THAT(Objections(ReadConfiguration(values).findings), ::testing::IsEmpty());
+}
+
+TEST(FabricKeysTest, ASlipDoesNotLiftTheLimitOfReadWriteSetsUnnoticed) {
+  const std::string key = "ledger.state.maxRWSetSize";
+  const struct {
+    const char* text;
+    std::int64_t limit;
+    bool warns;
+  } rows[] = {{"", 0, false},   {"0", 0, false},           {"8589934592", 8LL << 30, false},
+              {"-1", -1, true}, {"10MB", 100 << 20, true}, {"0.5", 100 << 20, true}};
+  for (const auto& row : rows) {
+    const ConfigReading reading = ReadConfiguration({{key, row.text}});
+    EXPECT_EQ(reading.configuration.chaincode.max_set_bytes, row.limit) << row.text;
+    EXPECT_EQ(Objections(reading.findings), std::vector(row.warns ? 1 : 0, "warning " + key)) << row.text;
+  }
+}
+
+TEST(FabricKeysTest, TheLimitOfStreamsHasFabricsRange) {
+  const auto streams = [](const char* text) -> std::int64_t {
+    const ConfigReading reading = ReadConfiguration({{"peer.address", "a:1"}, {"peer.maxConcurrentStreams", text}});
+    if (HasError(reading.findings) || HasError(Check(reading.configuration))) return -1;
+    return StreamsPerConnection(reading.configuration);
+  };
+  EXPECT_EQ(streams(""), 50'000);
+  EXPECT_EQ(streams("0"), 2500);
+  EXPECT_EQ(streams("4"), 4);
+  EXPECT_EQ(streams("4294967295"), 4'294'967'295);
+  for (const char* refused : {"4294967296", "-1", "many"}) EXPECT_EQ(streams(refused), -1) << refused;
 }
 
 // These are the variables of test-network, hlf-operator, fabric-operator and Bevel that have no effect here.

@@ -137,6 +137,10 @@ const std::vector<Row> kRows = {
 // Keys of other kinds, each with tests of its own below.
 const std::set<std::string> kOthers = {
     "grapevine.privateData.incompleteQueries",
+    "ledger.state.maxRWSetSize",
+    "peer.maxConcurrentStreams",
+    "peer.gossip.maxRecvBytesInFlight",
+    "peer.gossip.maxRecvBytesTotal",
     "peer.id",
     "peer.mspConfigPath",
     "peer.localMspId",
