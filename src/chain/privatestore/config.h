@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/executor.h"
+#include "base/settings.h"
 
 namespace grapevine::privatestore {
 
@@ -44,22 +45,22 @@ struct PrivateDataConfig {
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody
 // takes more than half, and there is always something left for the next one.
 struct PrivateDataLimits {
-  std::size_t max_set_bytes = 100UL << 20;     // one set with its names and configuration; what gRPC lets through
-  std::size_t max_name_bytes = 4096;           // transaction id, chaincode and collection together
-  std::size_t max_config_bytes = 1UL << 20;    // the largest collection configuration
-  std::uint64_t max_bytes = 64ULL << 30;       // kept for one channel
-  std::size_t max_waiting_bytes = 1UL << 30;   // received and not durable yet
-  std::size_t max_group_bytes = 16UL << 20;    // written together, but at least one set
-  std::size_t max_purged = 1000;               // sets removed at a time
-  std::size_t max_digests = 100'000;           // per request; the first ones are answered
-  std::size_t max_blocks = 500;                // blocks named per request; the first ones are answered
-  std::size_t max_requests = 1000;             // requests that wait for an answer
-  std::size_t max_requests_per_peer = 50;      // waiting requests per peer
-  std::size_t max_answers = 4;                 // being read at a time, for all peers
-  std::size_t max_answers_per_peer = 2;        // being read or on their way to one peer
-  std::size_t max_answer_bytes = 64UL << 20;   // per response, but at least one set is sent
-  std::size_t max_unsent_bytes = 256UL << 20;  // responses on their way; the larger ones become shorter
-  std::size_t max_gathered_blocks = 5;         // blocks that one job gathers, while pushes wait
+  std::size_t max_set_bytes = 100UL << 20;    // one set with its names and configuration; what gRPC lets through
+  std::size_t max_name_bytes = 4096;          // transaction id, chaincode and collection together
+  std::size_t max_config_bytes = 1UL << 20;   // the largest collection configuration
+  std::uint64_t max_bytes = 64ULL << 30;      // kept for one channel
+  std::size_t max_waiting_bytes = 1UL << 30;  // received and not durable yet
+  std::size_t max_group_bytes = 16UL << 20;   // written together, but at least one set
+  std::size_t max_purged = 1000;              // sets removed at a time
+  std::size_t max_digests = 100'000;          // per request; the first ones are answered
+  std::size_t max_blocks = 500;               // blocks named per request; the first ones are answered
+  std::size_t max_requests = 1000;            // requests that wait for an answer
+  std::size_t max_requests_per_peer = 50;     // waiting requests per peer
+  std::size_t max_answers = 4;                // being read at a time, for all peers
+  std::size_t max_answers_per_peer = 2;       // being read or on their way to one peer
+  std::size_t max_answer_bytes = base::AnswerBytes();  // per response, but at least one set is sent
+  std::size_t max_unsent_bytes = 256UL << 20;          // responses on their way; the larger ones become shorter
+  std::size_t max_gathered_blocks = 5;                 // blocks that one job gathers, while pushes wait
 
   std::size_t max_snapshot_keys = 1000;  // keys of a snapshot's state that one job looks at
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -27,6 +28,9 @@ class ForwardingStream : public Stream {
   std::optional<SteadyTime> deadline() const override { return stream_->deadline(); }
   StreamProgress progress() const override { return stream_->progress(); }
   void AllowLargeWindow() override { stream_->AllowLargeWindow(); }
+  void SkipLargeMessages(const std::function<void(std::size_t)>& skipped) override {
+    stream_->SkipLargeMessages(skipped);
+  }
 
  private:
   const std::unique_ptr<Stream> stream_;

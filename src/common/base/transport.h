@@ -96,6 +96,10 @@ class Stream {
   virtual StreamProgress progress() const { return {}; }
   // Lets the receive window grow with bandwidth times delay. Call it only when the remote is authenticated.
   virtual void AllowLargeWindow() {}
+  // Discards a message above the receive limit as it arrives, instead of ending the stream. Such a message uses no
+  // credit. `skipped` gets its size after its last byte, and must not destroy the stream. Call it only when the remote
+  // is authenticated. A stream that cannot skip messages ignores this call.
+  virtual void SkipLargeMessages(const std::function<void(std::size_t)>& /*skipped*/) {}
 };
 
 struct CallOptions {

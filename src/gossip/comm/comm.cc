@@ -14,8 +14,8 @@ namespace {
 constexpr std::size_t kMaxDraining = 256;
 // A cancellation that waits for acknowledgements is tried again after this time.
 constexpr base::Duration kPostponedCancelInterval = 100ms;
-// The third copy is for Fabric, whose clean-up of an old stream can end the new one. More copies of a message that ends
-// each stream would make its receiver dead (R7).
+// The third copy is for Fabric 2.5, whose clean-up of an old stream can end the new one. More copies of a message that
+// ends each stream would make its receiver dead (R7).
 constexpr std::ptrdiff_t kMaxCopiesForPeer = 3;
 
 base::Error StoppedError() { return {base::ErrorCode::kCancelled, "the communication layer has stopped"}; }
@@ -287,6 +287,11 @@ void Comm::Start(const wire::PkiId& pki_id, PeerStream& stream) {
                                        const wire::Envelope& answer, base::Handle on_its_way) {
                                      if (!alive.expired()) Answer(pki_id, stream_id, answer, std::move(on_its_way));
                                    }));
+}
+
+bool Comm::HasExceededLimit(const wire::PkiId& pki_id) const {
+  const auto found = links_.find(pki_id);
+  return found != links_.end() && found->second->has_exceeded_limit();
 }
 
 void Comm::LeaveToDrain(std::unique_ptr<PeerStream> stream) {

@@ -128,6 +128,9 @@ class Comm : private PeerLinkHost {
   std::vector<Arrival> ArrivalsFrom(const wire::PkiId& pki_id) const;
   // Returns the round-trip time that was measured in the handshake with the peer, or zero if no stream is open.
   base::Duration RoundTrip(const wire::PkiId& pki_id) const;
+  // Returns whether the peer has lately sent a message above CommConfig::max_receive_bytes. Its answers may be sized
+  // for a higher limit, so callers ask it for single items.
+  bool HasExceededLimit(const wire::PkiId& pki_id) const;
 
   // Returns the state of all peers in order of PKI-ID.
   std::vector<PeerState> Peers() const;

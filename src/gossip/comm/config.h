@@ -56,6 +56,13 @@ struct CommConfig {
   // endpoint whose last one got no connection. Its handshake waits for a place again.
   base::Duration dial_patience = 200ms;
   std::size_t max_unanswered_dials = 256;  // such dials at a time; further ones keep their places
+
+  // These are peer.maxSendMsgSize and peer.maxRecvMsgSize. A larger message is dropped, and its stream goes on
+  // (docs/protocol/connections.md#message-limits).
+  std::size_t max_send_bytes = base::kDefaultMessageBytes;
+  std::size_t max_receive_bytes = base::kDefaultMessageBytes;
+  // Comm::HasExceededLimit holds for this long after such a message has arrived.
+  base::Duration excess_memory = 1min;
 };
 
 }  // namespace grapevine::comm

@@ -59,6 +59,9 @@ struct Context {
   msp::IdentityMapper& mapper;
   msp::MessageCrypto& crypto;
   CommMetrics& metrics;
+  // These limit the warnings about messages that are too large, for all peers together.
+  mutable base::LogLimit large_sent_log{environment.executor, 1, 10s};
+  mutable base::LogLimit large_received_log{environment.executor, 1, 10s};
 
   base::Executor& executor() const { return environment.executor; }
   const base::Logger& log() const { return environment.log; }

@@ -1,5 +1,7 @@
 #include "comm/peer_link.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -53,6 +55,7 @@ void PeerLink::MaybeRetire() {
 
 void PeerLink::Send(OutgoingMessage&& message, const base::Endpoint& endpoint) {
   if (!endpoint.empty() && endpoint_ != endpoint) endpoint_ = endpoint;
+  if (message.bytes.size() > context_.config.max_send_bytes) return DropLarge(std::move(message));
   if (WriteAtOnce(message)) return;
   Enqueue(std::move(message));
   EnsureStream();
@@ -60,6 +63,7 @@ void PeerLink::Send(OutgoingMessage&& message, const base::Endpoint& endpoint) {
 }
 
 void PeerLink::Answer(OutgoingMessage&& message) {
+  if (message.bytes.size() > context_.config.max_send_bytes) return DropLarge(std::move(message));
   if (!open() && !dialling_) {
     Drop(context_, std::move(message), "no_stream", {base::ErrorCode::kUnavailable, "no stream of the peer is open"});
     return MaybeRetire();
@@ -67,6 +71,19 @@ void PeerLink::Answer(OutgoingMessage&& message) {
   if (WriteAtOnce(message)) return;
   Enqueue(std::move(message));
   Pump();
+}
+
+// The transport would end the stream for such a message, and lose the messages behind it.
+void PeerLink::DropLarge(OutgoingMessage message) {
+  const base::Error error{base::ErrorCode::kExhausted,
+                          fmt::format("the message has {} bytes, more than the {} of peer.maxSendMsgSize",
+                                      message.bytes.size(), context_.config.max_send_bytes)};
+  if (context_.large_sent_log.Allow()) {
+    context_.log().Warn("cannot send a {} to {}: {}; raise that limit, and peer.maxRecvMsgSize of the other peers",
+                        TypeName(message.kind), pki_id_.Short(), error.message);
+  }
+  Drop(context_, std::move(message), "too_large", error);
+  MaybeRetire();
 }
 
 // Nearly always nobody waits and there is room.
@@ -448,6 +465,16 @@ void PeerLink::OnStreamHeard(PeerStream& stream) {
   } else if (out_ != nullptr && Find(stream.id()) != nullptr) {
     TrimIfBeaten();
   }
+}
+
+void PeerLink::OnStreamSkipped(const ConnectionInfo& sender, std::size_t bytes) {
+  context_.metrics.DroppedReceive("too_large");
+  exceeds_limit_until_ = context_.executor().Now() + context_.config.excess_memory;
+  if (!context_.large_received_log.Allow()) return;
+  context_.log().Warn(
+      "dropped a message from {} at {}: it has {} bytes, more than the {} of peer.maxRecvMsgSize; raise that limit if "
+      "this peer lacks blocks or private data",
+      pki_id_.Short(), sender.remote_address, bytes, context_.config.max_receive_bytes);
 }
 
 // R5. Called when a message has come on an incoming stream beside the own one: the fresh evidence that the remote still

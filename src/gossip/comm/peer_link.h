@@ -74,6 +74,7 @@ class PeerLink final : public PeerStreamOwner {
 
   PeerState state() const;
   bool idle() const;
+  bool has_exceeded_limit() const { return context_.executor().Now() < exceeds_limit_until_; }
   template <typename Visit>
   void ForEachOpenStream(Visit visit) const {
     if (out_ != nullptr) visit(*out_);
@@ -81,6 +82,7 @@ class PeerLink final : public PeerStreamOwner {
   }
 
   void OnStreamHeard(PeerStream& stream) override;
+  void OnStreamSkipped(const ConnectionInfo& sender, std::size_t bytes) override;
   void OnStreamAcknowledgement(const wire::Message& message) override { host_.Acknowledged(pki_id_, message); }
   bool Ask(PeerStream& stream) override;
   void OnStreamSilent(PeerStream& stream, bool is_lost) override;
@@ -108,6 +110,7 @@ class PeerLink final : public PeerStreamOwner {
   void EndStream(PeerStream& stream, const char* reason, const std::string& text);
   bool open() const { return out_ != nullptr || !ins_.empty(); }
   bool OwnStreamLeaving() const;
+  void DropLarge(OutgoingMessage message);
   bool WriteAtOnce(OutgoingMessage& message);
   void Enqueue(OutgoingMessage message);
   void DropQueue(const char* reason, const base::Error& error);
@@ -149,6 +152,7 @@ class PeerLink final : public PeerStreamOwner {
   base::SteadyTime dial_begun_;
   std::optional<Redial> redial_;
   base::Handle expiry_;
+  base::SteadyTime exceeds_limit_until_{};
 };
 
 }  // namespace grapevine::comm

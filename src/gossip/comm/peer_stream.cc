@@ -30,7 +30,8 @@ void PeerStream::Start(Demultiplexer<ReceivedMessagePtr>& subscribers,
                        std::shared_ptr<const ReceivedMessage::Responder> responder) {
   subscribers_ = &subscribers;
   responder_ = std::move(responder);
-  (*stream_)->SetReceiveLimit(base::Stream::kTransportLimit);
+  (*stream_)->SetReceiveLimit(context_.config.max_receive_bytes);
+  (*stream_)->SkipLargeMessages([this](std::size_t bytes) { OnSkipped(bytes); });
   (*stream_)->AllowLargeWindow();
   (*stream_)->Read(std::max<std::size_t>(context_.config.receive_buffer, 1));
 }
@@ -159,6 +160,14 @@ std::optional<Arrival> PeerStream::arrival() const {
 bool PeerStream::IsArriving() const { return context_.executor().Now() < arriving_until_ || arrival().has_value(); }
 
 void PeerStream::GrantOne() { (*stream_)->Read(1); }
+
+void PeerStream::OnSkipped(std::size_t bytes) {
+  if (muted_) return;
+  last_heard_ = context_.executor().Now();
+  has_delivered_ = true;
+  check_.reset();
+  owner_.OnStreamSkipped(*info_, bytes);
+}
 
 void PeerStream::OnMessage(base::Bytes encoded) {
   if (muted_) return GrantOne();

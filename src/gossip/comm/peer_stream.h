@@ -25,12 +25,14 @@ namespace grapevine::comm {
 class PeerStream;
 
 // Receives the events of a PeerStream. PeerLink, which owns all streams of one peer, implements it. Every method except
-// the first three may destroy the stream.
+// the first four may destroy the stream.
 class PeerStreamOwner {
  public:
   virtual ~PeerStreamOwner() = default;
   // Reports that a message of any kind has arrived.
   virtual void OnStreamHeard(PeerStream& stream) = 0;
+  // Reports that a message above CommConfig::max_receive_bytes has been discarded.
+  virtual void OnStreamSkipped(const ConnectionInfo& sender, std::size_t bytes) = 0;
   virtual void OnStreamAcknowledgement(const wire::Message& message) = 0;
   // Writes a message to the stream that the remote peer must answer. Returns false if there is none.
   virtual bool Ask(PeerStream& stream) = 0;
@@ -144,6 +146,7 @@ class PeerStream final : public base::StreamHandler {
   bool HasWaitingMessages() const;
   void BeginSending();
   void GrantOne();
+  void OnSkipped(std::size_t bytes);
   void Refuse(wire::DecodeError error);
   void Publish(ReceivedMessagePtr message, Lane lane);
   Offered Offer(const ReceivedMessagePtr& message, Lane lane);

@@ -294,6 +294,8 @@ void PullEngine::SendHello(const comm::RemotePeer& peer, std::uint64_t nonce) {
 }
 
 void PullEngine::SendRequest(const comm::RemotePeer& peer, std::uint64_t nonce, std::vector<base::Bytes> ids) {
+  // Later rounds ask for the other blocks.
+  if (type_ == wire::PullType::kBlock && comm_.HasExceededLimit(*peer.pki_id)) ids.resize(1);
   comm_.Send(Encode(wire::PullRequest{.nonce = nonce, .digests = std::move(ids), .type = type_}), {peer});
   items_.Requested(*peer.pki_id);
 }

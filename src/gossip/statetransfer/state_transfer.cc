@@ -190,7 +190,9 @@ void StateTransfer::StepLater(base::Duration delay) {
 std::uint64_t StateTransfer::MaxRangeBlocks() const {
   const std::uint64_t most = std::min(config_.batch_blocks + 1, kMaxRangeBlocks);
   if (budget_.item_bytes() == 0) return std::min(budget_.items(), most);
-  const std::uint64_t by_memory = limits_.max_pending_bytes / limits_.max_requests / budget_.item_bytes();
+  // A responder with a higher message limit, and any Fabric peer, sends all that it is asked for.
+  const std::size_t max_bytes = std::min(limits_.max_pending_bytes / limits_.max_requests, limits_.max_answer_bytes);
+  const std::uint64_t by_memory = max_bytes / budget_.item_bytes();
   const std::uint64_t by_rate = (budget_.items() + limits_.max_requests - 1) / limits_.max_requests;
   return std::clamp<std::uint64_t>(std::min(by_memory, by_rate), 1, most);
 }
@@ -204,6 +206,7 @@ std::size_t StateTransfer::MaxRequests() const {
 // the slowest one. Each distant peer therefore has a budget of its own as well.
 std::uint64_t StateTransfer::MaxRangeBlocksOf(const Sources::Choice& source) {
   const wire::PkiId& peer = *source.peer.pki_id;
+  if (parts_.gossip.comm().HasExceededLimit(peer)) return 1;
   // The round-trip time is unknown until a stream is open. That of the last response is then the best guess.
   const base::Duration measured = parts_.gossip.comm().RoundTrip(peer);
   if ((measured > base::Duration::zero() ? measured : round_trip_) < kUnfairRoundTrip) return source.max_blocks;
@@ -297,7 +300,9 @@ bool StateTransfer::AskForMore() {
 }
 
 void StateTransfer::Ask(const BlockRange& range, const comm::RemotePeer& peer) {
-  const std::uint64_t nonce = TransferNonce(environment_.random);
+  // A block and its private data may be too large together, and the private data can be pulled afterwards.
+  const std::uint64_t nonce = parts_.gossip.comm().HasExceededLimit(*peer.pki_id) ? BlocksOnlyNonce(environment_.random)
+                                                                                  : TransferNonce(environment_.random);
   const auto [request, added] = requests_.emplace(
       nonce,
       Request{.range = range, .peer = *peer.pki_id, .mark = budget_.Sent(environment_.executor.Now()), .step = {}});
@@ -454,9 +459,12 @@ void StateTransfer::NoAnswer(std::uint64_t nonce, const char* reason) {
   environment_.log.Debug("channel {}: no answer of {} about blocks {} to {}: {}", channel_, request.peer.Short(),
                          request.range.first, request.range.last, reason);
   sources_.Released(request.peer);
+  const char* cause = request.answered ? "the peer is not a reader of the channel" : "the peer did not answer";
+  if (!request.answered && parts_.gossip.comm().HasExceededLimit(request.peer)) {
+    cause = "the peer did not answer within the size of peer.maxRecvMsgSize";
+  }
   for (std::uint64_t number = request.range.first; number <= request.range.last; ++number) {
-    AskElsewhere(number, request.peer,
-                 request.answered ? "the peer is not a reader of the channel" : "the peer did not answer");
+    AskElsewhere(number, request.peer, cause);
   }
 }
 
@@ -487,7 +495,8 @@ void StateTransfer::DropExcess() {
   std::size_t bytes = 0;
   std::erase_if(offered_, [&](const auto& offered) {
     bytes += offered.second.block.size();
-    if (bytes <= limits_.max_requests * limits_.max_answer_bytes || offered.first <= parts_.blocks.next()) return false;
+    if (bytes <= limits_.max_requests * limits_.max_pending_bytes || offered.first <= parts_.blocks.next())
+      return false;
     postponed_.erase(offered.first);
     plan_.Return(offered.first);
     return true;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/progress.h"
+
 namespace grapevine::rpc {
 
 namespace {
@@ -24,6 +26,7 @@ MessageReader::Outcome MessageReader::Feed(base::ByteView& input) {
     if (const Outcome parsed = ParseHeader(); parsed != Outcome::kMessage) return parsed;
     body_.reserve(std::min(length_, kFirstStep));
   }
+  if (is_skipping_) return Skip(input);
   const std::size_t part = std::min(length_ - body_.size(), input.size());
   if (const std::size_t size = body_.size() + part; size > body_.capacity()) {
     body_.reserve(size <= kSecondStep && length_ > kMaxDirectBytes ? kSecondStep : length_);
@@ -33,12 +36,22 @@ MessageReader::Outcome MessageReader::Feed(base::ByteView& input) {
   return body_.size() == length_ ? Outcome::kMessage : Outcome::kNeedMore;
 }
 
+MessageReader::Outcome MessageReader::Skip(base::ByteView& input) {
+  const std::size_t part = std::min(length_ - received(), input.size());
+  const std::size_t kept = std::min(base::StreamProgress::kHeadBytes - body_.size(), part);
+  body_.append(input.substr(0, kept));
+  discarded_ += part - kept;
+  input.remove_prefix(part);
+  return received() == length_ ? Outcome::kSkipped : Outcome::kNeedMore;
+}
+
 MessageReader::Outcome MessageReader::ParseHeader() {
   if (header_[0] > 1) return Outcome::kBadFlags;
   if (header_[0] == 1) return Outcome::kCompressed;
   length_ = (std::size_t{header_[1]} << 24) | (std::size_t{header_[2]} << 16) | (std::size_t{header_[3]} << 8) |
             std::size_t{header_[4]};
-  if (length_ > limit_) return Outcome::kTooLarge;
+  if (length_ > limit_ && !skips_) return Outcome::kTooLarge;
+  is_skipping_ = length_ > limit_;
   in_body_ = true;
   return Outcome::kMessage;
 }
@@ -47,6 +60,7 @@ base::Bytes MessageReader::Take() {
   in_body_ = false;
   header_size_ = 0;
   length_ = 0;
+  discarded_ = 0;
   return base::Bytes(std::exchange(body_, {}));
 }
 

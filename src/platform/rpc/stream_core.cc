@@ -44,6 +44,9 @@ class GrpcStream final : public base::Stream {
   std::optional<base::SteadyTime> deadline() const override { return core_->deadline(); }
   base::StreamProgress progress() const override { return core_->progress(); }
   void AllowLargeWindow() override { core_->AllowLargeWindow(); }
+  void SkipLargeMessages(const std::function<void(std::size_t)>& skipped) override {
+    core_->SkipLargeMessages(skipped);
+  }
 
  private:
   std::shared_ptr<StreamCore> core_;
@@ -99,6 +102,11 @@ void StreamCore::SetReceiveLimit(std::size_t bytes) {
 void StreamCore::AllowLargeWindow() {
   if (ended_ || session_ == nullptr || growth_ != nullptr) return;
   growth_ = std::make_shared<WindowGrowth>(session_->executor(), session_->limits(), [this] { ResizeWindow(); });
+}
+
+void StreamCore::SkipLargeMessages(std::function<void(std::size_t)> skipped) {
+  reader_.SkipLargeMessages();
+  skipped_ = std::move(skipped);
 }
 
 base::StreamProgress StreamCore::progress() const {
@@ -331,7 +339,7 @@ bool StreamCore::CountReceived(bool is_complete) {
     return true;
   }
   // The messages of authenticated peers are blocks, which are never refused.
-  const std::size_t counted = growth_ != nullptr ? unfinished_bytes_ : reader_.received();
+  const std::size_t counted = growth_ != nullptr ? unfinished_bytes_ : reader_.body().size();
   if (!memory_->Take(counted - unfinished_bytes_)) {
     session_->metrics().Refused("request_bytes");
     Violated(MakeStatus(
@@ -423,6 +431,14 @@ bool StreamCore::DeliverOne(MessageReader::Outcome outcome) {
       if (meter_) meter_->MessageReceived();
       handler_->OnMessage(reader_.Take());
       return true;
+    case MessageReader::Outcome::kSkipped: {
+      if (!CountReceived(/*is_complete=*/true)) return false;
+      const std::size_t size = reader_.expected();
+      reader_.Take();
+      arriving_.reset();
+      skipped_(size);
+      return true;
+    }
     case MessageReader::Outcome::kCompressed:
       // A server was not offered this encoding; a client has been answered in one that it did not offer.
       Violated(MakeStatus(client() ? StatusCode::kInternal : StatusCode::kUnimplemented,

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -53,6 +54,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void Read(std::size_t messages);
   void SetReceiveLimit(std::size_t bytes);
   void AllowLargeWindow();
+  void SkipLargeMessages(std::function<void(std::size_t)> skipped);
   base::StreamProgress progress() const;
   void HalfClose();
   void Finish(base::Status status);
@@ -162,6 +164,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool dropping_ = false;
 
   MessageReader reader_;
+  std::function<void(std::size_t)> skipped_;
   std::string held_;           // received without credit
   std::size_t held_from_ = 0;  // what of it has been used
   std::size_t credit_ = 0;

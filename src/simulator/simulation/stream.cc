@@ -211,13 +211,18 @@ bool SimulatedStream::DeliverOne() {
     }
     next_read_ = executor().Now() + interval;
   }
-  if (inbox_.front().size() > receive_limit_) {
+  const bool is_too_large = inbox_.front().size() > receive_limit_;
+  if (is_too_large && !skipped_) {
     RefuseTooLarge(inbox_.front().size());
     return false;
   }
-  --credit_;
   base::Bytes message = inbox_.take_front();
   Consumed(message.size() - std::exchange(consumed_early_, 0));
+  if (is_too_large) {
+    skipped_(message.size());
+    return true;
+  }
+  --credit_;
   handler_->OnMessage(std::move(message));
   return true;
 }

@@ -23,6 +23,7 @@ class SimulatedStream final : public base::Stream {
   std::size_t unsent() const override { return unsent_; }
   void Read(std::size_t messages) override;
   void SetReceiveLimit(std::size_t bytes) override { receive_limit_ = bytes; }
+  void SkipLargeMessages(const std::function<void(std::size_t)>& skipped) override { skipped_ = skipped; }
   void HalfClose() override;
   void Finish(base::Status status) override;
   const base::PeerInfo& peer() const override { return connection_->peer(side_); }
@@ -94,7 +95,8 @@ class SimulatedStream final : public base::Stream {
   base::RingQueue<base::Bytes, 0> inbox_;
   std::size_t credit_ = 0;
   std::size_t receive_limit_ = kTransportLimit;
-  std::uint64_t consumed_ = 0;  // bytes since the last kWindow
+  std::function<void(std::size_t)> skipped_;  // If this is empty, a message above the limit ends the stream.
+  std::uint64_t consumed_ = 0;                // bytes since the last kWindow
   base::SteadyTime next_read_{};
   bool remote_half_closed_ = false;  // not yet reported
   std::optional<base::Status> remote_status_;

@@ -137,6 +137,17 @@ TEST_F(BlockPullTest, AnAnswerIsBounded) {
   EXPECT_EQ(small.blocks->Find({}, {Id("4"), Id("1")}).size(), 1U);
 }
 
+TEST_F(BlockPullTest, APeerWithALowerMessageLimitPullsSingleBlocks) {
+  BlockNode& small = AddNode("small", WithoutRepair(), kOrg1, {.max_receive_bytes = 15'000});
+  Introduce(alice_, small);
+  Introduce(small, alice_);
+  for (const std::uint64_t number : {0U, 1U, 2U})
+    alice_.blocks->Publish(number, Block(number, std::string(10'000, 'x')));
+  small.blocks->Start();
+  RunFor(30s);
+  EXPECT_EQ(small.Numbers(), (Numbers{0, 1, 2}));
+}
+
 // One element that is not a data message of this channel, and the whole update is dropped; likewise
 // one without payload.
 TEST_F(BlockPullTest, AnUpdateWithAnElementThatDoesNotBelongIsDropped) {

@@ -40,8 +40,8 @@ struct Delivery {
 // A node with one channel, whose blocks come and go over its communication layer.
 struct BlockNode : TestNode {
   BlockNode(simulation::Host& on, simulation::Authority& authority, const std::string& organization,
-            const ChannelConfig& config)
-      : TestNode(on, authority, organization), state_infos(on.environment(), parts(), kMyChannel, config) {
+            const ChannelConfig& config, const comm::CommConfig& limits = {})
+      : TestNode(on, authority, organization, limits), state_infos(on.environment(), parts(), kMyChannel, config) {
     state_infos.SetOrganizations({kOrg1, kOrg2});
     blocks = std::make_unique<BlockExchange>(
         on.environment(), parts(), state_infos, kMyChannel, config,
@@ -108,8 +108,8 @@ class BlockWorld : public ::testing::Test {
   }
 
   BlockNode& AddNode(const std::string& name, const ChannelConfig& config = FixedJitter(),
-                     const std::string& organization = kOrg1) {
-    nodes_.push_back(std::make_unique<BlockNode>(world_.AddHost(name), authority_, organization, config));
+                     const std::string& organization = kOrg1, const comm::CommConfig& limits = {}) {
+    nodes_.push_back(std::make_unique<BlockNode>(world_.AddHost(name), authority_, organization, config, limits));
     return *nodes_.back();
   }
   // `to` believes `about` alive and in the channel, with `height` blocks.

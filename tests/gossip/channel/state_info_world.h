@@ -42,12 +42,13 @@ struct OtherPeer {
 };
 
 struct TestNode {
-  TestNode(simulation::Host& on, simulation::Authority& authority, const std::string& organization)
+  TestNode(simulation::Host& on, simulation::Authority& authority, const std::string& organization,
+           const comm::CommConfig& limits = {})
       : host(on),
         simulated(on.environment(), authority, authority.Issue(organization, on.name())),
         crypto(simulated),
         mapper(on.environment(), crypto, simulated.own_identity()),
-        comm(on.environment(), on.transport(), on.server(), mapper, crypto),
+        comm(on.environment(), on.transport(), on.server(), mapper, crypto, limits),
         rounds(on.environment(), [this] { return peers.unchanged_since; }),
         verifier(on.environment(), mapper, crypto),
         emitter(on.environment(), {}, [this](const std::vector<spreading::Emission>& batch) {

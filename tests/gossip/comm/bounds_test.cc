@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "comm/harness.h"
+#include "support/kept_log.h"
 #include "support/scripted_crypto.h"
 
 namespace grapevine::comm {
@@ -40,6 +41,37 @@ TEST_F(CommBoundsTest, EveryMessageThatHasWaitedGivesItsCreditBack) {
       if (i % 4 == 0) RunFor(100ms);
     }
   }
+}
+
+TEST_F(CommBoundsTest, AMessageAboveEitherLimitIsDroppedAndItsStreamGoesOn) {
+  simulation::Host& sending = world.AddHost("sender");
+  simulation::Host& receiving = world.AddHost("receiver");
+  testing::KeptLog log;
+  for (simulation::Host* host : {&sending, &receiving}) host->SetLog(&log);
+  Node& sender = AddNode(sending, kOrg1, {.max_send_bytes = 2000});
+  Node& receiver = AddNode(receiving, kOrg1, {.receive_buffer = 1, .max_receive_bytes = 1000});
+  for (const std::size_t bytes : {2001U, 2000U, 1001U, 1000U})
+    sender.comm->Send(TextOfSize(bytes), {receiver.remote()});
+  receiver.comm->Send(Text("question"), {sender.remote()});
+  RunFor(1s);
+  sender.arrivals.at(0)->Respond(TextOfSize(2001));
+  std::string error;
+  const base::Handle pending = sender.comm->SendWithAck(
+      wire::NewMessage(wire::StateRequest{}, std::string(2000, 'c')), 1min, 1, {receiver.remote()},
+      [&](const std::vector<AckResult>& results) { error = results[0].outcome.error().message; });
+  RunFor(1s);
+  EXPECT_TRUE(error.ends_with("more than the 2000 of peer.maxSendMsgSize")) << error;
+  EXPECT_EQ(receiver.received.size(), 1U);
+  EXPECT_EQ(sender.Dropped("sent", "too_large"), 3U);
+  EXPECT_EQ(receiver.Dropped("received", "too_large"), 2U);
+  EXPECT_EQ(log.With("2001 bytes, more than the 2000 of peer.maxSendMsgSize").size(), 1U);
+  EXPECT_EQ(log.With("2000 bytes, more than the 1000 of peer.maxRecvMsgSize").size(), 1U);
+  for (const char* direction : {"incoming", "outgoing"}) EXPECT_EQ(receiver.StreamEnds(direction, "broken"), 0U);
+  EXPECT_FALSE(sender.comm->HasExceededLimit(receiver.pki_id()));
+  EXPECT_TRUE(receiver.comm->HasExceededLimit(sender.pki_id()));
+  RunFor(1min);
+  EXPECT_FALSE(receiver.comm->HasExceededLimit(sender.pki_id()));
+  for (simulation::Host* host : {&sending, &receiving}) host->SetLog(nullptr);
 }
 
 TEST_F(CommBoundsTest, AnAcknowledgedSendSaysWhyItCannotLeave) {

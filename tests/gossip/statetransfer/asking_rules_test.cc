@@ -181,13 +181,45 @@ TEST_F(AskingRulesTest, ASinkThatGetsRoomWithoutAnEventIsNoticed) {
 TEST_F(AskingRulesTest, BlocksBeyondTheMemoryAreAskedForAgainExceptTheNextOne) {
   for (const std::size_t bytes : {50U, 300U}) {
     StateTransferLimits limits = kOneRange;
-    limits.max_answer_bytes = bytes;
+    limits.max_pending_bytes = bytes;
     Start({12}, limits);
-    sink_->held = true;
+    sink_->full = true;
     EXPECT_EQ(Asked(), "1-11");
     Server::Serve(last(), 100);
-    EXPECT_EQ(Asked(), bytes == 50 ? "2-11" : "4-11");
+    EXPECT_EQ(Asked(), bytes == 50 ? "2-2" : "4-5");
   }
+}
+
+// The server sends all that it is asked for, as a Fabric peer does, and one with a higher limit.
+TEST_F(AskingRulesTest, APeerWithALowerMessageLimitThanItsSourceCatchesUp) {
+  adjust_options_ = [](simulation::GossipPeerOptions& options) {
+    if (options.name == "node") options.gossip.comm.max_receive_bytes = 100'000;
+  };
+  const auto dropped = [&] {
+    return node_->host().metrics().CounterValue("gossip_comm_dropped_messages",
+                                                {{"direction", "received"}, {"reason", "too_large"}});
+  };
+  Start({60}, {.max_answer_bytes = base::AnswerBytes(100'000)});
+  server(0).play = [](const Server::Request& request) { Server::Serve(request, 30'000); };
+  EXPECT_TRUE(RunUntilHeight(60, 2s));
+  EXPECT_EQ(dropped(), 0U) << "the first block has told the size";
+
+  // Larger blocks follow a small one, and one of them fits into no message.
+  std::size_t largest = 200'000;
+  server(0).play = [&](const Server::Request& request) {
+    Server::Serve(request, request.range.first == 60 ? 100 : request.range.first == 90 ? largest : 60'000);
+  };
+  Advertise({100});
+  EXPECT_TRUE(RunUntilHeight(90, 20s));
+  EXPECT_TRUE(WantsBlocksOnly(last().nonce()) && !IsComparisonNonce(last().nonce()));
+  EXPECT_FALSE(RunUntilHeight(91, 3min));
+  EXPECT_FALSE(log_.With("within the size of peer.maxRecvMsgSize").empty());
+  for (const char* direction : {"incoming", "outgoing"}) {
+    const base::Labels broken = {{"direction", direction}, {"reason", "broken"}};
+    EXPECT_EQ(node_->host().metrics().CounterValue("gossip_comm_stream_ends", broken), 0U);
+  }
+  largest = 60'000;
+  EXPECT_TRUE(RunUntilHeight(100, 2min));
 }
 
 TEST_F(AskingRulesTest, TheMeasuredRateBoundsTheBlocksInFlight) {

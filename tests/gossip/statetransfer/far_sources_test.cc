@@ -59,7 +59,7 @@ TEST_F(FarSources, BlocksThatAreLargerThanExpectedAreNotAllKept) {
   };
   sink_->full = true;
   Advertise({400});
-  StartTransfer({.enabled = true}, {.max_pending_bytes = 50'000, .max_answer_bytes = 50'000});
+  StartTransfer({.enabled = true}, {.max_pending_bytes = 50'000});
   RunFor(20s);
   sink_->full = false;
   EXPECT_TRUE(RunUntilHeight(400));

@@ -5,6 +5,8 @@
 
 #include "channel/gossip_service.h"
 #include "config/check.h"
+#include "node/channel.h"
+#include "node/settings/config_channel.h"
 #include "node/settings/config_gossip.h"
 
 namespace grapevine::node {
@@ -86,6 +88,27 @@ TEST(ConfigGossipTest, ZeroIterationsSwitchPushOff) {
   configuration.gossip.propagate_iterations = 0;
   EXPECT_FALSE(config::HasError(config::Check(configuration)));
   EXPECT_EQ(ToGossipConfig(configuration).emitter.propagate_iterations, 0u);
+}
+
+TEST(ConfigGossipTest, AnswersFollowTheLowerMessageLimit) {
+  const struct {
+    std::uint64_t receive, send, answer;
+  } rows[] = {{100 << 20, 100 << 20, 64 << 20},
+              {500 << 20, 500 << 20, 64 << 20},
+              {4'000'000, 100 << 20, 2'560'000},
+              {100 << 20, 1'000'000, 640'000}};
+  for (const auto& row : rows) {
+    config::Configuration configuration;
+    configuration.max_receive_bytes = row.receive;
+    configuration.max_send_bytes = row.send;
+    const channel::GossipConfig gossip = ToGossipConfig(configuration);
+    EXPECT_EQ(gossip.comm.max_receive_bytes, row.receive);
+    EXPECT_EQ(gossip.comm.max_send_bytes, row.send);
+    EXPECT_EQ(gossip.channel.max_update_bytes, row.answer);
+    EXPECT_LE(gossip.identity_exchange.max_update_bytes, row.answer);
+    EXPECT_EQ(ToChannelSettings(configuration).state_limits.max_answer_bytes, row.answer);
+    EXPECT_EQ(ToChannelSettings(configuration).private_data_limits.max_answer_bytes, row.answer);
+  }
 }
 
 }  // namespace

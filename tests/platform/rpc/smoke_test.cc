@@ -417,6 +417,28 @@ TEST_F(SmokeTest, MessageAboveTheReceiveLimitOfOneStreamEndsThatStream) {
   EXPECT_EQ(accepted_[0]->end->code, StatusCode::kCancelled);
 }
 
+TEST_F(SmokeTest, AStreamThatSkipsLargeMessagesGoesOnInBothRoles) {
+  constexpr std::size_t kLarge = 5'000'000;  // This is more than all windows hold.
+  Listen(MutualServer());
+  Connect(MutualClient());
+  Recorder client(connection_->Open(kStream, {}));
+  std::vector<std::size_t> skipped;
+  const auto skip_above = [&](base::Stream& stream, std::size_t limit) {
+    stream.SetReceiveLimit(limit);
+    stream.SkipLargeMessages([&](std::size_t size) { skipped.push_back(size); });
+  };
+  client.stream->Send(Bytes("first"));
+  ASSERT_TRUE(Until([&] { return !client.messages.empty(); }));
+  skip_above(*client.stream, 1000);
+  skip_above(*accepted_[0]->stream, kLarge);
+  for (const std::size_t size : {kLarge + 1, kLarge, std::size_t{1000}})
+    client.stream->Send(Bytes(std::string(size, 'x')));
+  ASSERT_TRUE(Until([&] { return client.messages.size() == 2; }));
+  EXPECT_EQ(client.messages[1].size(), 1000U);
+  EXPECT_EQ(skipped, (std::vector{kLarge + 1, kLarge}));
+  EXPECT_FALSE(client.end || accepted_[0]->end);
+}
+
 TEST_F(SmokeTest, KeyThatDoesNotMatchIsNamed) {
   const auto identity =
       TlsIdentity::FromPem(ReadData(TlsPath(1, 0) + "server.crt"), ReadData(TlsPath(2, 0) + "server.key"));

@@ -101,9 +101,10 @@ comm::RemotePeer Givers::Sent(const wire::PkiId& peer) {
 void Givers::Answered(const wire::PkiId& peer, std::size_t sets, std::size_t bytes) {
   Giver& giver = givers_.at(peer);
   Free(giver);
-  if (bytes > limits_.good_answer_bytes) {
+  const std::size_t good_bytes = std::min(limits_.good_answer_bytes, limits_.max_answer_bytes);
+  if (bytes > good_bytes) {
     giver.max_sets = std::max<std::size_t>(sets / 2, 1);
-  } else if (bytes <= limits_.good_answer_bytes / 2) {
+  } else if (bytes <= good_bytes / 2) {
     giver.max_sets = std::min(std::max(giver.max_sets, 2 * sets), limits_.max_request_sets);
   }
 }

@@ -19,6 +19,8 @@ ChannelSettings ToChannelSettings(const config::Configuration& configuration) {
   config.state = configuration.state;
   config.deliver = configuration.deliver;
   config.private_data = configuration.private_data;
+  config.state_limits.max_answer_bytes = config.private_data_limits.max_answer_bytes =
+      config::GossipAnswerBytes(configuration);
   config.agreement.database = config.committer.database = StateDatabaseOf(configuration);
   // Fabric's producers wait while more than twice the buffer is held; here they wait for numbers beyond the window.
   config.appender.window = std::max(config.appender.window, 2 * configuration.state.buffer_blocks);

@@ -1,5 +1,8 @@
 #include "node/settings/config_gossip.h"
 
+#include <algorithm>
+#include <cstddef>
+
 #include "channel/gossip_service.h"
 
 namespace grapevine::node {
@@ -42,6 +45,11 @@ channel::GossipConfig ToGossipConfig(const config::Configuration& configuration)
   const config::GossipKeys& keys = configuration.gossip;
   channel::GossipConfig config;
   FillComm(keys, config.comm);
+  config.comm.max_send_bytes = configuration.max_send_bytes;
+  config.comm.max_receive_bytes = configuration.max_receive_bytes;
+  const std::size_t answer_bytes = config::GossipAnswerBytes(configuration);
+  config.channel.max_update_bytes = answer_bytes;
+  config.identity_exchange.max_update_bytes = std::min(config.identity_exchange.max_update_bytes, answer_bytes);
   FillMembership(keys, config.membership);
   config.emitter.propagate_iterations = keys.propagate_iterations;
   config.emitter.max_burst_size = keys.max_burst_messages;
