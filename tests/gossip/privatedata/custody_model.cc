@@ -78,7 +78,10 @@ Transaction Model::NewTransaction(std::size_t network, std::string_view actions)
       (entry.action == Action::kSetPolicy ? policies : set->bytes) += entry.bytes;
       set->entries.push_back(&entry);
     }
-    if (set != nullptr) set->bytes += policies;
+    if (set == nullptr) continue;
+    set->bytes += policies;
+    set->transaction = transaction.name;
+    set->members = chains_[network].back().members;
   }
   return transaction;
 }
@@ -178,6 +181,30 @@ void Model::Endorse(std::size_t peer, const Transaction& transaction, bool is_ac
     peers[peer].folder.uncommitted.insert(set);
     if (is_acknowledged) peers[peer].folder.endorsed.insert(set->entries.begin(), set->entries.end());
   }
+}
+
+std::vector<const Set*> Model::Unordered(std::size_t peer) const {
+  std::vector<const Set*> sets;
+  for (const Set& set : sets_) {
+    if (set.block == kNever && set.network == peers[peer].folder.ledger.network) sets.push_back(&set);
+  }
+  return sets;
+}
+
+std::string Model::CheckPulled(std::size_t asker, std::size_t giver, const std::string& answer) const {
+  const Folder& folder = peers[giver].folder;
+  for (const Set* set : Unordered(giver)) {
+    const bool is_member = ((set->members & chains_[set->network].back().members) >> asker & 1) != 0;
+    for (const Entry* entry : set->entries) {
+      if (entry->action != Action::kPut || answer.contains(entry->value) == is_member) continue;
+      if (!is_member) return Broken("9, a peer that is no member gets an uncommitted value", giver, NameOf(*entry));
+      if (folder.endorsed.contains(entry) && !late_.contains(entry) &&
+          !IsPurgedSinceEndorsement(*entry, folder.ledger)) {
+        return Broken("9, a member does not get an uncommitted value", giver, NameOf(*entry));
+      }
+    }
+  }
+  return {};
 }
 
 void Model::CatchUp(std::size_t peer) {

@@ -1,4 +1,4 @@
-// The specification of stored private data. From the chain, and from what each peer was given, it derives eight
+// The specification of stored private data. From the chain, and from what each peer was given, it derives nine
 // promises:
 //
 // 1. A value that the peer gives out is proved by this ledger's chain.
@@ -10,6 +10,7 @@
 // 6. A range has only current values. If every loss is accepted, it has all that the peer holds.
 // 7. A member answers a range exactly if it has the value of every live key, and another peer only if there is no key.
 // 8. A listener gets no block without a value of a valid transaction that the peer may still fetch.
+// 9. A set that no block has goes exactly to the peers that were members at its endorsement, and are members now.
 //
 // It uses no code of the peer.
 #pragma once
@@ -63,6 +64,8 @@ struct Set {
   std::uint64_t index = 0;
   std::uint64_t endorsed_at = kNever;  // The endorser's ledger had this height.
   std::set<Place> duplicates{};        // The set's transaction was ordered again at these places.
+  std::string transaction{};
+  std::uint64_t members = 0;  // These were members at its endorsement.
 
   Place place() const { return {block, index, collection}; }
 };
@@ -142,6 +145,8 @@ class Model {
   const Block& Order(std::size_t network, std::vector<Transaction> transactions);
   std::uint64_t height(std::size_t network) const { return chains_[network].size(); }
   std::vector<Place> Places() const;
+  // Returns the sets of a peer's network that no block has.
+  std::vector<const Set*> Unordered(std::size_t peer) const;
 
   void Endorse(std::size_t peer, const Transaction& transaction, bool is_acknowledged);
   // Notes that the peer has committed all blocks of its network.
@@ -155,6 +160,8 @@ class Model {
   // Checks what must hold at every moment.
   std::string CheckAlways(std::size_t peer, const Observation& seen) const;
   std::string CheckStrict(std::size_t peer, const StrictRanges& ranges) const;
+  // Checks what `giver`, which has all blocks, has answered to a request for the sets of Unordered.
+  std::string CheckPulled(std::size_t asker, std::size_t giver, const std::string& answer) const;
   // Checks what must hold once the peers have had enough time. If it does, they must keep what they have fetched.
   std::string CheckSettled(const Observations& seen);
 

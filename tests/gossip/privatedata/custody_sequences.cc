@@ -62,6 +62,7 @@ class Player {
       if (!broken_.empty()) steps.resize(i + 1);
     }
     if (broken_.empty()) Take({"check"});
+    for (std::size_t peer = 0; peer < kPeers; ++peer) Pull(peer);
     return broken_;
   }
 
@@ -154,6 +155,9 @@ class Player {
       driver_->SetCutOff(step.peer, peer.is_cut_off);
     } else if (step.verb == "stop" || step.verb == "start") {
       SetRunning(step.peer, step.verb == "start");
+    } else if (step.verb == "pull") {
+      FinishKill();
+      Pull(step.peer);
     } else if (step.verb == "hour") {
       FinishKill();
       driver_->Run(kHourAndSweeps);
@@ -226,6 +230,14 @@ class Player {
       if (!has_strayed_[peer] || !driver_->Join(peer, ledger)) broken_ = "a right join is refused";
     }
     model_.Rejoin(peer, ledger);
+  }
+
+  void Pull(std::size_t asker) {
+    for (std::size_t giver = 0; giver < kPeers && broken_.empty() && !model_.peers[asker].is_cut_off; ++giver) {
+      const std::vector<const Set*> sets = model_.Unordered(giver);
+      if (giver == asker || !model_.peers[giver].is_running || model_.peers[giver].is_cut_off || sets.empty()) continue;
+      if (const auto answer = driver_->Pull(asker, giver, sets)) broken_ = model_.CheckPulled(asker, giver, *answer);
+    }
   }
 
   Observation Observe(std::size_t peer) {

@@ -10,6 +10,7 @@
 //   blocks N          N + 1 blocks without private data are ordered.
 //   hour              More than an hour passes.
 //   members N         Bit 0 makes peer 1 a member of the collections, and bit 1 peer 2. It begins as 1.
+//   pull              The peer asks the others for the sets that no block has. Each sequence ends with this for all.
 //   cut, heal         The peer loses or regains its connections to peers and orderers.
 //   stop, start
 //   kill N, power N   The process or the machine dies at write N + 1 of the next step, or after it, and starts again.
@@ -19,12 +20,13 @@
 //   unjoin N          It unjoins, and joins with snapshot N - 1, or with the genesis block of network 0.
 //   rollback N        It goes back by N + 1 blocks.
 //   reset, rebuild, backup, restore, restore-over, take-over
-//   check             The peers get time, and all promises are checked. Each sequence ends with this.
+//   check             The peers get time, and all promises are checked. Each sequence does so at its end.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -49,6 +51,11 @@ class Driver {
   virtual Observation Observe(std::size_t peer, const std::vector<Place>& places) = 0;
   // This runs after each step, so that the peer has verdicts to remember. A driver may leave it to Observe.
   virtual StrictRanges ObserveStrict(std::size_t /*peer*/) { return {}; }
+  // Returns all bytes that `peer` gives to `asker` of these uncommitted sets. A driver may leave this step out.
+  virtual std::optional<std::string> Pull(std::size_t /*asker*/, std::size_t /*peer*/,
+                                          const std::vector<const Set*>& /*sets*/) {
+    return std::nullopt;
+  }
   virtual void Stop(std::size_t peer) = 0;
   // The peer dies at that write, but at the latest in FinishKill. If it was running, it starts again by itself.
   virtual void PlanKill(std::size_t peer, std::uint64_t write, bool loses_power) = 0;

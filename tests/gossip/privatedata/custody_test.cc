@@ -159,6 +159,23 @@ class SimulatedPeers final : public Driver {
   StrictRanges ObserveStrict(std::size_t number) override {
     return ObserveStrictRanges(*peers_[number].data, peers_[number].blocks());
   }
+  std::optional<std::string> Pull(std::size_t asker, std::size_t peer, const std::vector<const Set*>& sets) override {
+    constexpr std::uint64_t kNonce = 9;
+    wire::PrivateDataRequest request;
+    for (const Set* set : sets) {
+      request.digests.push_back({set->transaction, testing::kChaincode, set->collection, /*block=*/1'000'000, 0});
+    }
+    channel::GossipService& gossip = peers_[asker].member.gossip();
+    std::optional<std::string> answer;
+    auto answers = gossip.AcceptUnvalidated(
+        "answers", [](const comm::ReceivedMessage& received) { return received.message().nonce == kNonce; });
+    answers.ReceiveAll(
+        [&](const comm::ReceivedMessagePtr& received) { answer = received->envelope().encoded().ToString(); });
+    gossip.Send(wire::NewMessage(std::move(request), kChannel, kNonce),
+                {{.endpoint = peers_[peer].member.endpoint(), .pki_id = peers_[peer].member.pki_id()}});
+    EXPECT_TRUE(RunUntil([&] { return answer.has_value(); }));
+    return answer;
+  }
   void Stop(std::size_t peer) override {
     peers_[peer].data.reset();
     world_.scheduler().RunFor(kTimeForJobs);
@@ -457,6 +474,17 @@ TEST(CustodyTest, AnUncommittedSetLosesAPurgedKeyAfterAnHour) {
            "members 0; cut 0; write 1 !a; endorse 0 +a+b; heal 0; hour 0; blocks 1",
            // The endorser has seen the purge, and gets the transaction's block more than an hour later.
            "members 0; cut 0; write 1 !a; endorse 0 +a+b; heal 0; check; cut 0; blocks 1; hour 0; heal 0",
+       }) {
+    EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+  }
+}
+
+TEST(CustodyTest, OnlyAPeerThatIsStillAMemberPullsAnUncommittedSet) {
+  for (const char* sequence : {
+           "abandon 0 +a+x; pull 1; members 0 0; pull 1; members 0 3",
+           // The holder learns of the removal late, or validates its blocks again afterwards.
+           "abandon 0 +a; cut 0; members 1 0; heal 0",
+           "abandon 0 +a; members 0 0; rebuild 0",
        }) {
     EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
   }

@@ -22,6 +22,56 @@ TEST_F(SetRequestTest, OnlyWhomTheCollectionAdmitsGetsIt) {
   }
 }
 
+// The node validates, and the stranger's organisation joins and leaves the collection.
+class ChangingMembersTest : public PrivateDataWorld {
+ protected:
+  void SetUp() override {
+    validates_ = true;
+    Build();
+  }
+  // Commits a block that defines the collection.
+  void Define(const std::vector<std::string>& members) {
+    meaning_->Define(testing::kChaincode, chain_.size(), testing::ConfigsFor(members, testing::kCollection));
+    Commit({"definition"});
+  }
+  void PushForBoth(const std::string& id, std::uint64_t height) {
+    wire::PrivateDataMessage push = PushOf(id, "1", {kOrg1, kOrg2});
+    push.simulation_height = height;
+    ASSERT_TRUE(PushAndWait(*endorser_, std::move(push)));
+  }
+  bool Gets(simulation::GossipPeer& peer, const std::string& id, std::uint64_t block = 100) {
+    return !AskFor(peer, DigestOf(id, block)).empty();
+  }
+};
+
+TEST_F(ChangingMembersTest, AnOrganisationThatHasLeftGetsNoUncommittedSet) {
+  Define({kOrg1, kOrg2});
+  PushForBoth("tx", 2);
+  Commit({"another transaction"});
+  EXPECT_TRUE(Gets(*stranger_, "tx"));
+  Define({kOrg1});
+  PushForBoth("of an endorser that is behind", 2);
+  for (const char* id : {"tx", "of an endorser that is behind"}) {
+    for (const std::uint64_t block : {0U, 1U, 2U, 3U, 100U}) EXPECT_FALSE(Gets(*stranger_, id, block)) << block;
+    EXPECT_TRUE(Gets(*member_, id));
+  }
+  // This digest names a place that the block lacks.
+  EXPECT_EQ(AskFor(*stranger_, DigestOf("tx", 2, 7)), Sets());
+}
+
+TEST_F(ChangingMembersTest, APeerThatIsBehindRefusesNoNewMember) {
+  PushForBoth("of a new collection", 5);
+  EXPECT_TRUE(Gets(*stranger_, "of a new collection"));
+  Define({kOrg1});
+  PushForBoth("after a block that is not here", 3);
+  EXPECT_TRUE(Gets(*stranger_, "after a block that is not here"));
+  validated_ = 2;
+  Define({kOrg1, kOrg2});
+  EXPECT_TRUE(Gets(*stranger_, "after a block that is not here"));
+  validated_ = 3;
+  EXPECT_TRUE(Gets(*stranger_, "after a block that is not here"));
+}
+
 TEST_F(SetRequestTest, ThereIsAlwaysAnAnswer) {
   Build();
   EXPECT_EQ(Ask(*member_, {}), (std::map<wire::PrivateDataDigest, Sets>()));
@@ -77,6 +127,12 @@ TEST_F(SetRequestTest, ALongAnswerIsCutButNeverEmpty) {
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("large", std::string(9000, 'x'))));
   EXPECT_EQ(Ask(*member_, digests)->size(), 2U);
   EXPECT_EQ(AskFor(*member_, DigestOf("large")).size(), 1U);
+}
+
+TEST_F(SetRequestTest, TheSetOfALaterBlockDoesNotMakeAnAnswerTooLong) {
+  Build({.max_answer_bytes = 1500});
+  for (const char* id : {"a", "b"}) ASSERT_TRUE(PushAndWait(*endorser_, PushOf(id, std::string(1000, 'x'))));
+  EXPECT_EQ(Ask(*member_, {DigestOf("a", 1), DigestOf("b", 2)})->size(), 1U);
 }
 
 TEST_F(SetRequestTest, AReconcilerGetsEmptyElementsOnlyForWhatDidNotFit) {

@@ -65,7 +65,7 @@ class StoreReadsTest : public privatestore::OpenStoreWorld {
     auto found = uses_block ? FoundSets() : FindSettledSets(readers, {&wanted, 1}, 1000);
     if (found && found->blocks == 0)
       found = FindSets(readers, wanted, chain_.View(chain_.height())->Read(digest.block).value_or(base::Bytes()));
-    const auto read = found ? ReadFoundSets(readers, found->sets, 1000) : std::unexpected(found.error());
+    const auto read = found ? ReadFoundSets(readers, found->sets, 0, 1000) : std::unexpected(found.error());
     if (!read) return std::unexpected(read.error());
     std::string text;
     for (const wire::PrivateDataElement& element : read->elements) {
@@ -183,10 +183,10 @@ TEST_F(StoreReadsTest, AnAnswerIsBoundedAndFinalOnlyIfNothingIsHidden) {
   const FoundSets pushed = FindSets(readers, {DigestOf("waits", 9)}, {}).value();
   EXPECT_TRUE(pushed.final_blocks.empty());
   EXPECT_EQ(pushed.sets.at(0).pushed.value().bytes, size);
-  EXPECT_EQ(ReadFoundSets(readers, pushed.sets, 1000).value().elements.size(), 1U);
+  EXPECT_EQ(ReadFoundSets(readers, pushed.sets, 0, 1000).value().elements.size(), 1U);
   for (const FoundSets& found : {committed, pushed}) {
     for (const std::size_t room : {size - 1, 2 * size - 1, 2 * size}) {
-      const ReadSets read = ReadFoundSets(readers, found.sets, room).value();
+      const ReadSets read = ReadFoundSets(readers, found.sets, 0, room).value();
       EXPECT_EQ(read.is_cut, room < 2 * size);
       EXPECT_EQ(read.bytes, read.is_cut ? size : 2 * size);
     }
@@ -195,9 +195,9 @@ TEST_F(StoreReadsTest, AnAnswerIsBoundedAndFinalOnlyIfNothingIsHidden) {
   EXPECT_EQ(FindSettledSets(readers, blocks, 1000).value().blocks, 2U);
 
   index_.records.erase(Prefix(privatestore::kHeldKind) + privatestore::PlaceKey(At(1)));
-  EXPECT_EQ(ReadFoundSets(readers, committed.sets, 1000).value().elements.size(), 1U);
+  EXPECT_EQ(ReadFoundSets(readers, committed.sets, 0, 1000).value().elements.size(), 1U);
   index_.records[std::string(base::kDamageMark)] = "repaired";
-  EXPECT_THAT(ErrorOf(ReadFoundSets(readers, committed.sets, 1000)), HasSubstr("recovering"));
+  EXPECT_THAT(ErrorOf(ReadFoundSets(readers, committed.sets, 0, 1000)), HasSubstr("recovering"));
   EXPECT_EQ(Answer(DigestOf("", 2), false).value(), "");
   readers.chain = nullptr;
   EXPECT_EQ(FindSettledSets(readers, blocks, 1000).value().blocks, 0U);

@@ -119,6 +119,7 @@ Result<std::vector<StoredSet>> TransientReader::Find(const SetName& name,
     while (reader.Next()) {
       if (reader.field().IsBytes(1)) set.collection_configs = base::Bytes::Copy(reader.field().bytes);
       if (reader.field().IsVarint(2)) set.bytes = reader.field().integer;
+      if (reader.field().IsVarint(3)) set.height = reader.field().integer;
     }
     malformed = malformed || reader.malformed();
     return true;

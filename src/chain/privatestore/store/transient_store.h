@@ -64,6 +64,7 @@ struct StoredSet {
   std::string id;  // the argument for TransientReader::Read
   base::Bytes collection_configs;
   std::size_t bytes = 0;
+  std::uint64_t height = 0;  // The set was endorsed at this height, or earlier.
 };
 
 // A walk through the uncommitted sets, in search of keys that were purged after their endorsement.

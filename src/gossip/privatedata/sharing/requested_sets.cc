@@ -103,6 +103,29 @@ Result<void> AddUnlessExpired(const SetReaders& readers, privatestore::RightsFin
   return {};
 }
 
+// The policy of a push is the one of its endorsement, and a member may have left since. So the requester must also be
+// a member in the chain: now, or in the block that has the transaction. A chain that has not reached the endorsement,
+// or lacks the collection, may not know a new member yet, and has no say.
+Result<void> AddPushedSets(const SetReaders& readers, const PrivateDataDigest& digest, const NamedSet& named,
+                           std::vector<FoundSet>& sets) {
+  GRAPEVINE_ASSIGN(auto&& pushed, readers.pushed.Find(named.name, named.hash));
+  privatestore::CollectionRights rights;
+  if (readers.chain != nullptr && !pushed.empty()) {
+    GRAPEVINE_ASSIGN(rights, privatestore::RightsFinder(*readers.chain)
+                                 .Find({digest.chaincode, digest.collection}, named.hash ? digest.block : UINT64_MAX));
+  }
+  for (privatestore::StoredSet& set : pushed) {
+    auto terms = privatestore::ReadCollection(set.collection_configs, digest.collection);
+    if (!terms) continue;
+    const bool is_chain_newer = readers.chain != nullptr && readers.chain->height() >= set.height;
+    sets.push_back({.digest = digest,
+                    .pushed = std::move(set),
+                    .policies = {std::move(terms->member_policy)},
+                    .chain_policies = is_chain_newer ? rights.policies : std::vector<std::string>()});
+  }
+  return {};
+}
+
 // Returns whether only the block can tell what a digest with a transaction id names.
 Result<bool> DigestNeedsBlock(const SetReaders& readers, const PrivateDataDigest& digest, bool is_held) {
   if (digest.tx_id.empty() || (is_held && digest.block < readers.chain->first_block())) return false;
@@ -168,24 +191,25 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
       continue;
     }
     if (!named) continue;
-    GRAPEVINE_ASSIGN(auto&& sets, readers.pushed.Find(named->name, named->hash));
-    for (privatestore::StoredSet& set : sets) {
-      auto terms = privatestore::ReadCollection(set.collection_configs, digest.collection);
-      if (terms) found.sets.push_back({digest, std::move(set), {std::move(terms->member_policy)}});
-    }
+    GRAPEVINE_TRY(AddPushedSets(readers, digest, *named, found.sets));
   }
   return found;
 }
 
-Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<FoundSet>& found, std::size_t max_bytes) {
+Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<FoundSet>& found, std::size_t used_bytes,
+                               std::size_t max_bytes) {
   ReadSets read;
+  const auto fits = [&](std::size_t bytes) {
+    const std::size_t used = used_bytes + read.bytes;
+    return used == 0 || used + bytes <= max_bytes;
+  };
   for (const FoundSet& wanted : found) {
-    read.is_cut = read.bytes > 0 && wanted.pushed && read.bytes + wanted.pushed->bytes > max_bytes;
+    read.is_cut = wanted.pushed && !fits(wanted.pushed->bytes);
     if (read.is_cut) break;
     GRAPEVINE_ASSIGN(auto&& content, wanted.pushed ? readers.pushed.Read(wanted.pushed->id)
                                                    : readers.committed.Read(privatestore::PlaceOf(wanted.digest)));
     if (!content) continue;
-    read.is_cut = read.bytes > 0 && read.bytes + content->size() > max_bytes;
+    read.is_cut = !fits(content->size());
     if (read.is_cut) break;
     if (read.elements.empty() || read.elements.back().digest != wanted.digest) {
       read.elements.push_back({.digest = wanted.digest, .rwsets = {}});

@@ -32,6 +32,8 @@ struct FoundSet {
   wire::PrivateDataDigest digest;
   std::optional<privatestore::StoredSet> pushed;  // It is empty for the committed set at the digest's place.
   std::vector<std::string> policies;              // The requester must satisfy one of them.
+  // These are the policies that the chain has for a pushed set. Unless there is none, it must satisfy one of these too.
+  std::vector<std::string> chain_policies{};
 };
 
 struct FoundSets {
@@ -53,8 +55,9 @@ struct ReadSets {
   bool is_cut = false;
 };
 
-// Reads as many sets as `max_bytes` allows, but at least one.
+// Reads as many sets as fit into an answer of `max_bytes` that has `used_bytes` already. An empty answer takes one set
+// of any size.
 base::Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<FoundSet>& found,
-                                     std::size_t max_bytes);
+                                     std::size_t used_bytes, std::size_t max_bytes);
 
 }  // namespace grapevine::privatedata

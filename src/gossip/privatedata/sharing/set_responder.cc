@@ -211,9 +211,11 @@ void SetResponder::Impl::CheckAccess(Id id) {
   Answer& answer = answering_.at(id);
   const std::string* open = nullptr;
   for (const FoundSet& set : answer.found) {
-    const auto unknown =
-        std::ranges::find_if(set.policies, [&](const std::string& policy) { return !answer.admits.contains(policy); });
-    if (unknown != set.policies.end()) open = &*unknown;
+    for (const std::vector<std::string>* policies : {&set.chain_policies, &set.policies}) {
+      const auto unknown =
+          std::ranges::find_if(*policies, [&](const std::string& policy) { return !answer.admits.contains(policy); });
+      if (unknown != policies->end()) open = &*unknown;
+    }
   }
   if (open == nullptr) return Read(id);
   const comm::ConnectionInfo& requester = turns_.request(id).connection();
@@ -227,23 +229,26 @@ void SetResponder::Impl::CheckAccess(Id id) {
 
 void SetResponder::Impl::Read(Id id) {
   Answer& answer = answering_.at(id);
+  const auto admits = [&](const std::vector<std::string>& policies) {
+    return std::ranges::any_of(policies, [&](const std::string& policy) { return answer.admits.at(policy); });
+  };
   std::erase_if(answer.found, [&](const FoundSet& set) {
-    return std::ranges::none_of(set.policies, [&](const std::string& policy) { return answer.admits.at(policy); }) ||
+    return !admits(set.policies) || (!set.chain_policies.empty() && !admits(set.chain_policies)) ||
            (!set.pushed && !answer.committed.insert(set.digest).second);
   });
   if (answer.found.empty()) return NextBlock(id);
   answer.step = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [readers = Readers(answer), found = std::move(answer.found), max_bytes = answer.max_bytes - answer.read.bytes] {
-        return ReadFoundSets(readers, found, max_bytes);
-      },
+      [readers = Readers(answer), found = std::move(answer.found), used_bytes = answer.read.bytes,
+       max_bytes = answer.max_bytes] { return ReadFoundSets(readers, found, used_bytes, max_bytes); },
       [this, id](Result<ReadSets> read) {
         if (!read) return Failed(id, read.error());
-        if (read->is_cut) answering_.at(id).final_blocks.clear();
         ReadSets& all = answering_.at(id).read;
         all.bytes += read->bytes;
         std::ranges::move(read->elements, std::back_inserter(all.elements));
-        NextBlock(id);
+        if (!read->is_cut) return NextBlock(id);
+        answering_.at(id).final_blocks.clear();
+        Respond(id);
       });
 }
 

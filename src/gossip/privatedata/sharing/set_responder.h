@@ -27,8 +27,8 @@ struct SetResponderParts {
 };
 
 // The responder of one channel. Every request that has its turn gets one answer. It has the sets that are here and
-// whose collection admits the requester, now or when they were committed; a requester that is not admitted learns
-// nothing. A set is named by its transaction, or, once that is
+// whose collection admits the requester, now or when they were committed. An uncommitted set also needs the policy of
+// its push. A requester that is not admitted learns nothing. A set is named by its transaction, or, once that is
 // committed, by its place in the chain: then it has only keys that the chain proves. Peers take turns;
 // requests beyond the bounds are dropped and counted. Internal to the library. One executor; destroying it stops it.
 class SetResponder {
