@@ -40,7 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto certificate = Certificate::FromDer(input)) FuzzCertificate(*certificate);
   (void)RevocationList::Parse(input);
   (void)IdentifySignatureAlgorithm(input);
-  (void)HostAndPortOfUri(input);
-  (void)ParseMailbox(input);
+  (void)HostAndPortOfUri(input, kNewestGo);
+  (void)ParseMailbox(input, kNewestGo);
   return 0;
 }

@@ -28,7 +28,7 @@ seed_corpus() {
         sed /-----/d "$file" | base64 -d >"$2/$(md5sum <"$file" | head -c 16)"
       done
       # The oracle's cases have every extension, and revocation lists. They need Go.
-      { (cd tests/oracles/x509 && GOFLAGS='' GOTOOLCHAIN=go1.26.8 go run -buildvcs=false . 1 100) || true; } |
+      { (cd tests/oracles/x509 && GOFLAGS='' go run -buildvcs=false . 1 100) || true; } |
         { grep -oE '"(der|list)":"[0-9a-f]+' || true; } | cut -d '"' -f 4 | tr a-f A-F | while read -r hex; do
         basenc --base16 -d <<<"$hex" >"$2/$(md5sum <<<"$hex" | head -c 16)"
       done ;;

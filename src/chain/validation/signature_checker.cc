@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "crypto/ml_dsa.h"
 #include "crypto/precomputed_key.h"
 #include "crypto/verify_batch.h"
 #include "msp/serialized_identity.h"
@@ -51,6 +52,14 @@ class SignerBatch {
   std::vector<std::pair<TransactionSigners*, msp::IdentityPtr>> claims_;
 };
 
+void NoteIfUnverified(const msp::IdentityPtr& endorser, const Transaction& transaction, const Endorsement& endorsement,
+                      TransactionSigners& found) {
+  const auto good =
+      endorser->Verify(std::string(transaction.response).append(endorsement.endorser), endorsement.signature);
+  if (good || good.error().code != base::ErrorCode::kUnavailable) return;
+  found.unverified_endorsements.push_back({found.endorsers.size(), endorser, good.error()});
+}
+
 }  // namespace
 
 TransactionSigners SignatureChecker::Check(const msp::ChannelConfigPtr& config, Rules rules,
@@ -85,6 +94,8 @@ void SignatureChecker::CheckCreators(std::span<const Transaction> transactions, 
       CheckAnonymousCreator(creator, transaction, signers[i]);
     } else if (creator->validation()) {
       batch.Add(signers[i], std::move(creator), transaction.signature, {transaction.payload, {}});
+    } else if (!creator->possible_forms().empty() && creator->Verify(transaction.payload, transaction.signature)) {
+      signers[i].unverified_creator = std::move(creator);
     }
   }
   batch.Verify([](TransactionSigners& found, msp::IdentityPtr creator) { found.creator = std::move(creator); });
@@ -114,6 +125,11 @@ void SignatureChecker::CheckEndorsers(Rules rules, std::span<const Transaction> 
       if (endorser->is_anonymous()) {
         batch.Verify(accept);  // This keeps the endorsers in their order.
         CheckAnonymousEndorser(endorser, transaction, endorsement, found);
+        continue;
+      }
+      if (endorser->certificate()->ml_dsa_key() != nullptr && !crypto::HasMlDsa()) {
+        batch.Verify(accept);
+        NoteIfUnverified(endorser, transaction, endorsement, found);
         continue;
       }
       batch.Add(found, std::move(endorser), endorsement.signature, {transaction.response, endorsement.endorser});

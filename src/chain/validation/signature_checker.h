@@ -15,6 +15,13 @@
 
 namespace grapevine::validation {
 
+// This is an endorsement by an ML-DSA key, which OpenSSL cannot verify.
+struct UnverifiedEndorsement {
+  std::size_t position = 0;  // the number of good endorsers before it
+  msp::IdentityPtr endorser;
+  base::Error reason;
+};
+
 struct TransactionSigners {
   // The transaction's creator; null unless it is a valid member of the channel and signed it.
   msp::IdentityPtr creator;
@@ -29,6 +36,9 @@ struct TransactionSigners {
   std::vector<msp::IdentityPtr> undecided_endorsers{};
   // This says why the first Idemix signer was refused or is undecided. It is empty if none was.
   std::string idemix_problem{};
+  // This creator has signed the transaction, but OpenSSL cannot verify its certificate (unverified_signers.h).
+  msp::IdentityPtr unverified_creator{};
+  std::vector<UnverifiedEndorsement> unverified_endorsements{};
 };
 
 // One thread at a time; several of them may check the transactions of one block side by side. Remembers identities as

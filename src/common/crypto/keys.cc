@@ -4,6 +4,7 @@
 #include <openssl/core_names.h>
 #include <openssl/evp.h>
 #include <openssl/obj_mac.h>
+#include <openssl/objects.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
@@ -11,6 +12,7 @@
 #include <optional>
 
 #include "crypto/der.h"
+#include "crypto/ml_dsa.h"
 #include "crypto/openssl_check.h"
 #include "crypto/openssl_error.h"
 #include "crypto/openssl_pointer.h"
@@ -64,13 +66,18 @@ std::string ToSpkiDer(const X509_PUBKEY* key) {
   return bytes;
 }
 
-// Returns whether the key claims to be an EC or Ed25519 key. Other keys are never used, so OpenSSL need not be able to
-// decode them.
+// Returns whether the key claims to be an EC or Ed25519 key. OpenSSL need not be able to decode others.
 bool NamesSigningAlgorithm(const X509_PUBKEY* key) {
   ASN1_OBJECT* algorithm = nullptr;
   X509_PUBKEY_get0_param(&algorithm, nullptr, nullptr, nullptr, key);
   const int nid = OBJ_obj2nid(algorithm);
   return nid == NID_X9_62_id_ecPublicKey || nid == NID_ED25519;
+}
+
+const MlDsaParameters* MlDsaOf(const X509_PUBKEY* key) {
+  ASN1_OBJECT* algorithm = nullptr;
+  X509_PUBKEY_get0_param(&algorithm, nullptr, nullptr, nullptr, key);
+  return FindMlDsa({reinterpret_cast<const char*>(OBJ_get0_data(algorithm)), OBJ_length(algorithm)});
 }
 
 // The usual SubjectPublicKeyInfo is one of these prefixes, followed by the point.
@@ -113,6 +120,7 @@ struct PublicKey::Data {
   Digest ski;
   EvpContext verifying;  // Each ECDSA verification with `key` starts from a copy of this context.
   std::optional<p256::Point> p256_point;
+  const MlDsaParameters* ml_dsa = nullptr;  // If it is set, spki_der ends with such a key.
 
   // Makes a P-256 or Ed25519 key from its point. Returns null for other keys, unusual encodings and bad points.
   static std::shared_ptr<const Data> FromUsualDer(base::ByteView der) {
@@ -182,6 +190,8 @@ base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
     }
   }
   if (data->algorithm == KeyAlgorithm::kEcdsaP256) data->p256_point = p256::PointOf(data->key.get());
+  const MlDsaParameters* const ml_dsa = MlDsaOf(parsed);
+  if (ml_dsa != nullptr && point_bytes.size() == ml_dsa->key_size) data->ml_dsa = ml_dsa;
   if (data->algorithm != KeyAlgorithm::kOther) data->ski = Sha256(point_bytes);
   return PublicKey(std::move(data));
 }
@@ -220,6 +230,10 @@ PublicKey PublicKey::Precomputed() const {
 base::Result<void> PublicKey::Verify(base::ByteView signature, base::ByteView message, HashAlgorithm hash,
                                      TrailingBytes trailing) const {
   if (IsEcdsa(algorithm())) return VerifyDigest(signature, Hash(hash, {message}), trailing);
+  if (const MlDsaParameters* const ml_dsa = data_->ml_dsa) {
+    const base::ByteView key = base::ByteView(spki_der()).substr(spki_der().size() - ml_dsa->key_size);
+    return VerifyMlDsa(*ml_dsa, key, Hash(hash, {message}).view(), signature);
+  }
   if (algorithm() != KeyAlgorithm::kEd25519) {
     return Fail(ErrorCode::kInvalid, "this kind of key cannot verify signatures: only ECDSA and Ed25519 can");
   }

@@ -24,8 +24,8 @@ namespace p256 {
 struct Point;
 }
 
-// A key of the kind kOther, such as RSA, can be parsed, so that its certificate can be read. It neither signs nor
-// verifies.
+// A key of the kind kOther, such as RSA, can be parsed, so that its certificate can be read. It never signs, and
+// it verifies only if it is an ML-DSA key.
 enum class KeyAlgorithm { kEcdsaP224, kEcdsaP256, kEcdsaP384, kEcdsaP521, kEd25519, kOther };
 
 const char* ToString(KeyAlgorithm algorithm);
@@ -51,7 +51,8 @@ class PublicKey {
 
   // Verifies that this key made `signature` over `message`, and returns kInvalid with the reason if not. An ECDSA
   // signature covers the message's digest under `hash`, whatever the size of the curve, and must have a low S (at most
-  // half the order of the curve). An Ed25519 signature covers the message itself.
+  // half the order of the curve). An Ed25519 signature covers the message itself. An ML-DSA signature has the digest
+  // as its message, and gives kUnavailable if OpenSSL cannot verify it.
   base::Result<void> Verify(base::ByteView signature, base::ByteView message,
                             HashAlgorithm hash = HashAlgorithm::kSha256,
                             TrailingBytes trailing = TrailingBytes::kTolerated) const;

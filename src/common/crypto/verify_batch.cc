@@ -78,9 +78,9 @@ void VerifyBatch(std::span<SignatureCheck> checks) {
                             has_parts ? hasher.DigestOf(check) : Hash(check.hash, {check.message[0]})};
       check.valid = has_parts && IsOwnSignature(one);
       if (!check.valid) hashed.push_back(one);
-    } else {  // Ed25519 signs the message itself
+    } else {
       const std::string message = std::string(check.message[0]).append(check.message[1]);
-      check.valid = check.key->Verify(check.signature, message).has_value();
+      check.valid = check.key->Verify(check.signature, message, check.hash).has_value();
     }
   }
   VerifyBatch(hashed);

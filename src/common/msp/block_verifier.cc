@@ -100,6 +100,9 @@ base::Result<void> CheckSignatures(const BlockView& block, const ChannelConfig& 
   };
   const auto accepted = AcceptedSigners(deserialize, *signatures);
   if (auto verdict = config.policies().Get(kBlockValidation)->EvaluateSigners(accepted); !verdict) {
+    for (const IdentityPtr& signer : accepted) {
+      if (!signer->possible_forms().empty()) verdict = signer->validation();
+    }
     return base::Wrap(verdict.error(), "block {}: policy {}", block.header.number, kBlockValidation);
   }
   return {};

@@ -6,9 +6,11 @@
 
 #include <algorithm>
 #include <atomic>
+#include <span>
 #include <utility>
 
 #include "crypto/der.h"
+#include "crypto/ml_dsa.h"
 #include "crypto/openssl_check.h"
 #include "msp/certificate_fields.h"
 #include "msp/certificate_signature.h"
@@ -65,7 +67,7 @@ bool IsSigningKey(const SubjectKey& key) { return key.kind == KeyKind::kEcdsa ||
 
 // Encodes the key without what Go ignores. A key with which no identity signs becomes one of an unknown algorithm.
 std::string PlainKeyInfo(const SubjectKey& key) {
-  const bool signs = IsSigningKey(key);
+  const bool signs = IsSigningKey(key) || key.kind == KeyKind::kMlDsa;
   const std::string algorithm =
       signs ? EncodeDer(kDerOid, key.algorithm.oid).append(key.algorithm.parameters) : EncodeDer(kDerOid, "\x01");
   const std::string bits = std::string(1, '\0').append(signs ? base::ByteView(key.bits) : key.encoded);
@@ -92,6 +94,16 @@ base::WallTime NearestWallTime(std::int64_t since_1970) {
   return base::WallTime(std::clamp(std::chrono::sys_seconds(seconds(since_1970)), kFirst, kLast));
 }
 
+// An error is that of the newest release.
+Result<CertificateFields> ReadAsNewestThatCan(base::ByteView der) {
+  auto newest = ReadCertificateFields(der, kNewestGo);
+  if (newest) return newest;
+  for (const FabricBuild& build : std::span(kFabricBuilds).subspan(1)) {
+    if (auto fields = ReadCertificateFields(der, build.go)) return fields;
+  }
+  return newest;
+}
+
 }  // namespace
 
 // These are the parts that few certificates need. They take no lock, because executors use certificates too.
@@ -101,9 +113,9 @@ struct Certificate::OnDemand {
   IssuerKey issuer_key;
 
   // If several threads make the form at once, all get that of the first.
-  X509* FormOf(base::ByteView der) {
+  X509* FormOf(base::ByteView der, GoRelease release) {
     if (x509 != nullptr) return x509;
-    auto made = MakeOpenSslForm(der, ReadCertificateFields(der).value().key);
+    auto made = MakeOpenSslForm(der, ReadCertificateFields(der, release).value().key);
     if (X509* none = nullptr; made != nullptr && x509.compare_exchange_strong(none, made.get()))
       owner = std::move(made);
     return x509;
@@ -111,14 +123,15 @@ struct Certificate::OnDemand {
 
   // OpenSSL has no say in whether a certificate is read, except that it finds out whether its key is on the curve. Only
   // a key with which no identity signs, such as an authority's RSA key, needs the form at once.
-  Result<crypto::PublicKey> KeyOf(base::ByteView der, const SubjectKey& key) {
-    if (IsSigningKey(key)) return crypto::PublicKey::FromSpkiDer(PlainKeyInfo(key));
-    if (const X509* const whole = FormOf(der)) return crypto::PublicKey::FromX509(whole);
+  Result<crypto::PublicKey> KeyOf(base::ByteView der, const CertificateFields& fields) {
+    const SubjectKey& key = fields.key;
+    if (IsSigningKey(key) || key.kind == KeyKind::kMlDsa) return crypto::PublicKey::FromSpkiDer(PlainKeyInfo(key));
+    if (const X509* const whole = FormOf(der, fields.release)) return crypto::PublicKey::FromX509(whole);
     return Fail(ErrorCode::kInvalid, "OpenSSL does not read the key");
   }
 };
 
-X509* Certificate::x509() const { return crypto::Required(on_demand_->FormOf(der_)); }
+X509* Certificate::x509() const { return crypto::Required(on_demand_->FormOf(der_, release_)); }
 
 std::string IntegerText(const ASN1_INTEGER* integer) {
   const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(crypto::Required(ASN1_INTEGER_to_BN(integer, nullptr)),
@@ -129,24 +142,28 @@ std::string IntegerText(const ASN1_INTEGER* integer) {
   return hex;
 }
 
-Result<CertificatePtr> Certificate::FromPem(base::ByteView pem) {
+Result<CertificatePtr> Certificate::FromPem(base::ByteView pem, std::optional<GoRelease> release) {
   const auto block = DecodePem(pem);
   if (!block) return Fail(ErrorCode::kInvalid, "it has no PEM block; expected -----BEGIN CERTIFICATE-----");
-  return FromDer(block->content);
+  return FromDer(block->content, release);
 }
 
-Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
+Result<CertificatePtr> Certificate::FromDer(base::ByteView der, std::optional<GoRelease> release) {
   RecentCertificate& recent = PlaceOfRecent(der);
-  if (CertificatePtr known = recent.certificate.lock(); known != nullptr && known->der() == der) return known;
-  GRAPEVINE_ASSIGN(auto&& fields, ReadCertificateFields(der));
+  if (CertificatePtr known = recent.certificate.lock();
+      known != nullptr && known->der() == der && known->release_ == release.value_or(kNewestGo)) {
+    return known;
+  }
+  GRAPEVINE_ASSIGN(auto&& fields, release ? ReadCertificateFields(der, *release) : ReadAsNewestThatCan(der));
   auto on_demand = std::make_shared<OnDemand>();
-  auto key = on_demand->KeyOf(der, fields.key);
+  auto key = on_demand->KeyOf(der, fields);
   if (!key) {
     return Fail(ErrorCode::kInvalid, "it is not an X.509 certificate that Fabric reads: its key is not on its curve");
   }
 
   std::shared_ptr<Certificate> certificate(new Certificate(std::move(*key)));
   Certificate& made = *certificate;
+  made.release_ = fields.release;
   made.der_ = der;
   made.on_demand_ = std::move(on_demand);
   const auto own = [&](base::ByteView part) {
@@ -163,6 +180,7 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   made.serial_ = SerialText(fields.serial);
   made.not_before_ = NearestWallTime(fields.not_before);
   made.not_after_ = NearestWallTime(fields.not_after);
+  if (fields.key.kind == KeyKind::kMlDsa) made.ml_dsa_key_ = crypto::FindMlDsa(fields.key.algorithm.oid);
   made.has_rsa_key_ = fields.key.kind == KeyKind::kRsa;
   made.signed_with_ecdsa_ = IdentifySignatureAlgorithm(made.signature_algorithm_).key == KeyKind::kEcdsa;
   const CertificateExtensions& extensions = fields.extensions;
@@ -179,10 +197,12 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   return certificate;
 }
 
-CertificateFields FieldsOf(const Certificate& certificate) { return ReadCertificateFields(certificate.der()).value(); }
+CertificateFields FieldsOf(const Certificate& certificate) {
+  return ReadCertificateFields(certificate.der(), certificate.release()).value();
+}
 
 std::string SignatureOf(const Certificate& certificate) {
-  DerStatus status;
+  DerStatus status{.dialect = DerDialect::kGeneral};
   DerReader parts = DerReader(certificate.der(), status).Enter();
   parts.Any();
   parts.Any();
@@ -195,29 +215,36 @@ bool IsReadByOpenSsl(const Certificate& certificate) {
 
 Result<void> Certificate::CheckSignatureFrom(const Certificate& issuer) const {
   RecentCertificate& recent = PlaceOfRecent(der_);
-  const bool is_recent = recent.certificate.lock().get() == this;
+  const bool is_recent = recent.certificate.lock().get() == this && issuer.release_ == release_;
   if (is_recent && recent.issuer == issuer.der()) return {};
   const SignatureAlgorithm algorithm = IdentifySignatureAlgorithm(signature_algorithm_);
   if (algorithm.key == KeyKind::kOther) {
     return Fail(ErrorCode::kInvalid,
-                "'{}' is signed with an unknown algorithm; expected Ed25519, or ECDSA or RSA with SHA-256, SHA-384 or "
-                "SHA-512, and for RSA-PSS a salt as long as the digest",
+                "'{}' is signed with an unknown algorithm; expected Ed25519, ML-DSA, or ECDSA or RSA with SHA-256, "
+                "SHA-384 or SHA-512, and for RSA-PSS a salt as long as the digest",
                 subject_text_);
   }
-  if (algorithm.hash == "SHA1" || algorithm.hash == "MD5") {
+  if ((algorithm.hash == "SHA1" && issuer.release_ > GoRelease::k1_17) || algorithm.hash == "MD5") {
     return Fail(ErrorCode::kInvalid, "'{}' is signed with {}; expected SHA-256, SHA-384, SHA-512 or Ed25519",
                 subject_text_, algorithm.hash);
   }
-  const auto is_signed = [&] {
+  const auto verify = [&] {
     const crypto::KeyAlgorithm curve = issuer.public_key_.algorithm();
     if (algorithm.key != KeyKind::kEcdsa || algorithm.hash != "SHA256" || curve != crypto::KeyAlgorithm::kEcdsaP256) {
-      return IsSignedBy(issuer, algorithm, tbs_, SignatureOf(*this));
+      return VerifyIssuersSignature(issuer, algorithm, tbs_, SignatureOf(*this));
     }
     const auto low = crypto::WithLowS(SignatureOf(*this), curve);  // A certificate may have either form.
     const crypto::PublicKey* const precomputed = issuer.on_demand_->issuer_key.Use(issuer.public_key_);
-    return low && (precomputed != nullptr ? *precomputed : issuer.public_key_).Verify(*low, tbs_);
+    const bool is_good = low && (precomputed != nullptr ? *precomputed : issuer.public_key_).Verify(*low, tbs_);
+    return is_good ? SignatureVerdict::kGood : SignatureVerdict::kBad;
   };
-  if (!is_signed()) {
+  const SignatureVerdict verdict = verify();
+  if (verdict == SignatureVerdict::kUnknown) {
+    return Fail(ErrorCode::kUnavailable,
+                "this program's OpenSSL cannot verify the ML-DSA signature of '{}' on '{}'; {}", issuer.subject_text_,
+                subject_text_, crypto::kMlDsaRemedy);
+  }
+  if (verdict == SignatureVerdict::kBad) {
     return Fail(ErrorCode::kInvalid, "the signature on '{}' is not by the key of '{}'", subject_text_,
                 issuer.subject_text_);
   }

@@ -11,8 +11,13 @@
 #include "base/executor.h"
 #include "base/result.h"
 #include "crypto/keys.h"
+#include "msp/go_release.h"
 
 struct asn1_string_st;  // NOLINT: OpenSSL's name
+
+namespace grapevine::crypto {
+struct MlDsaParameters;
+}
 
 namespace grapevine::msp {
 
@@ -22,10 +27,14 @@ using CertificatePtr = std::shared_ptr<const Certificate>;
 // Immutable, safe to use from any thread. Parsed strictly: distinguished encoding, nothing behind the certificate.
 class Certificate {
  public:
-  static base::Result<CertificatePtr> FromDer(base::ByteView der);
+  // Reads a certificate as `release` does. Without one it is read as the newest release that can, because it may
+  // belong to an organisation that only an older Fabric loads.
+  static base::Result<CertificatePtr> FromDer(base::ByteView der, std::optional<GoRelease> release = {});
   // The first PEM block, whatever its type and whatever follows it.
-  static base::Result<CertificatePtr> FromPem(base::ByteView pem);
+  static base::Result<CertificatePtr> FromPem(base::ByteView pem, std::optional<GoRelease> release = {});
 
+  // Returns the release whose rules have read it, and apply to its chain and to the signatures of its key.
+  GoRelease release() const { return release_; }
   const std::string& der() const { return der_; }
   // The parts of the outer SEQUENCE, inside der(): to be signed, signature algorithm, value of the signature.
   base::ByteView tbs() const { return tbs_; }
@@ -61,9 +70,12 @@ class Certificate {
 
   const crypto::PublicKey& public_key() const { return public_key_; }
   bool has_rsa_key() const { return has_rsa_key_; }
+  // Returns null unless its key is an ML-DSA key.
+  const crypto::MlDsaParameters* ml_dsa_key() const { return ml_dsa_key_; }
   bool signed_with_ecdsa() const { return signed_with_ecdsa_; }
 
-  // Signature by the key of `issuer`, with an algorithm other than MD5 and SHA-1.
+  // Checks that the key of `issuer` has signed it, with an algorithm that the issuer's release accepts. The error is
+  // kUnavailable if the signature may be good, but OpenSSL lacks ML-DSA.
   base::Result<void> CheckSignatureFrom(const Certificate& issuer) const;
 
   // Returns OpenSSL's form, which callers only read. The first call makes it, which is slow and takes several kB.
@@ -74,6 +86,7 @@ class Certificate {
 
   explicit Certificate(crypto::PublicKey public_key) : public_key_(std::move(public_key)) {}
 
+  GoRelease release_ = kNewestGo;
   std::string der_;
   base::ByteView tbs_, signature_algorithm_, signature_;
   std::shared_ptr<OnDemand> on_demand_;
@@ -89,6 +102,7 @@ class Certificate {
   bool has_name_constraints_ = false;
   std::optional<std::string> subject_key_identifier_;
   crypto::PublicKey public_key_;
+  const crypto::MlDsaParameters* ml_dsa_key_ = nullptr;
   bool has_rsa_key_ = false;
   bool signed_with_ecdsa_ = false;
 };

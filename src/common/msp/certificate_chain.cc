@@ -4,11 +4,14 @@
 #include <cctype>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <string>
 #include <utility>
 
+#include "crypto/hash.h"
 #include "msp/chain_constraints.h"
+#include "msp/distrusted_keys.h"
 
 namespace grapevine::msp {
 namespace {
@@ -30,12 +33,18 @@ int KeyIdDistance(const Certificate& authority, base::ByteView wanted) {
   return own.empty() || wanted.empty() ? 1 : 2;
 }
 
-// Searches depth-first over every issuer of every certificate, as of one second after the first one's beginning.
+// Searches depth-first over every issuer of every certificate.
 class ChainSearch {
  public:
   ChainSearch(const CertificatePtr& certificate, std::span<const CertificatePtr> roots,
-              std::span<const CertificatePtr> intermediates)
-      : roots_(roots), intermediates_(intermediates), path_{certificate}, at_(Fields(*certificate).not_before + 1) {}
+              std::span<const CertificatePtr> intermediates, const ChainOptions& options)
+      : roots_(roots),
+        intermediates_(intermediates),
+        known_signers_(options.known_signers),
+        release_(certificate->release()),
+        path_{certificate} {
+    if (!options.ignores_time) at_ = Fields(*certificate).not_before + 1;
+  }
 
   // Checks the rules for one certificate, whatever its place.
   Result<void> CheckCertificate(const Certificate& certificate) {
@@ -43,11 +52,11 @@ class ChainSearch {
       return Fail(ErrorCode::kInvalid, "'{}' has the unknown critical extension {}", certificate.subject_text(),
                   certificate.unhandled_critical_extension());
     }
-    if (at_ < Fields(certificate).not_before) {
+    if (at_ && *at_ < Fields(certificate).not_before) {
       return Fail(ErrorCode::kInvalid, "'{}' was not yet valid when the certificate below it began",
                   certificate.subject_text());
     }
-    if (at_ > Fields(certificate).not_after) {
+    if (at_ && *at_ > Fields(certificate).not_after) {
       return Fail(ErrorCode::kInvalid, "'{}' had expired when the certificate below it began",
                   certificate.subject_text());
     }
@@ -62,30 +71,49 @@ class ChainSearch {
           reason_ = fmt::format("more than {} signatures to check", kMaxIssuersTried);
           return;
         }
-        if (IsOnPath(*authority) || !Accept(CheckIssuer(*authority, is_root))) continue;
-        path_.push_back(authority);
-        if (is_root) {
-          Complete();
-        } else {
-          Extend();
-        }
-        path_.pop_back();
+        if (!IsOnPath(*authority)) Follow(authority, is_root);
       }
     }
   }
 
   // Keeps the path, which ends with a root, if the rules for whole chains allow it.
   void Complete() {
-    if (Accept(CheckWholePath())) chains_.push_back(path_);
+    if (Accept(CheckWholePath())) chains_.push_back({path_, unverified_});
   }
 
-  const std::vector<CertificateChain>& chains() const { return chains_; }
+  std::vector<FoundChain> TakeChains() { return std::move(chains_); }
   const std::string& reason() const { return reason_; }
 
  private:
   const CertificateFields& Fields(const Certificate& certificate) {
     const auto known = fields_.find(&certificate);
     return (known != fields_.end() ? known : fields_.emplace(&certificate, FieldsOf(certificate)).first)->second;
+  }
+
+  Result<void> CheckLink(const Certificate& certificate, const Certificate& authority) const {
+    Result<void> is_signed = certificate.CheckSignatureFrom(authority);
+    if (is_signed || is_signed.error().code != ErrorCode::kUnavailable || known_signers_ == nullptr) return is_signed;
+    const auto known = known_signers_->find(certificate.der());
+    if (known == known_signers_->end()) return is_signed;
+    if (known->second == authority.public_key().spki_der()) return {};
+    return Fail(ErrorCode::kInvalid, "another key than that of '{}' has signed '{}'", authority.subject_text(),
+                certificate.subject_text());
+  }
+
+  void Follow(const CertificatePtr& authority, bool is_root) {
+    if (!Accept(CheckMaySign(*authority, is_root))) return;
+    const Result<void> is_signed = CheckLink(*path_.back(), *authority);
+    const bool is_unverified = !is_signed && is_signed.error().code == ErrorCode::kUnavailable;
+    if ((!is_unverified && !Accept(is_signed)) || !Accept(CheckIssuer(*authority))) return;
+    if (is_unverified) unverified_.push_back(path_.back().get());
+    path_.push_back(authority);
+    if (is_root) {
+      Complete();
+    } else {
+      Extend();
+    }
+    path_.pop_back();
+    if (is_unverified) unverified_.pop_back();
   }
 
   bool Accept(const Result<void>& checked) {
@@ -121,13 +149,16 @@ class ChainSearch {
     return false;
   }
 
-  Result<void> CheckIssuer(const Certificate& authority, bool is_root) {
+  Result<void> CheckMaySign(const Certificate& authority, bool is_root) {
     const bool is_old_root = is_root && Fields(authority).version < 3;
     if (!(authority.is_ca() || is_old_root) || !authority.may_sign_certificates()) {
       return Fail(ErrorCode::kInvalid, "'{}' may not sign certificates: it needs the CA flag and keyCertSign",
                   authority.subject_text());
     }
-    GRAPEVINE_TRY(path_.back()->CheckSignatureFrom(authority));
+    return {};
+  }
+
+  Result<void> CheckIssuer(const Certificate& authority) {
     GRAPEVINE_TRY(CheckCertificate(authority));
     if (authority.path_length() && std::cmp_greater(path_.size() - 1, *authority.path_length())) {
       return Fail(ErrorCode::kInvalid, "'{}' allows {} intermediate authorities below it, not {}",
@@ -145,24 +176,30 @@ class ChainSearch {
                     certificate->subject_text());
       }
       const CertificateExtensions& extensions = chain.emplace_back(&Fields(*certificate))->extensions;
+      if (release_ >= GoRelease::k1_27 && IsDistrustedKey(crypto::Sha256(chain.back()->key.encoded).view())) {
+        return Fail(ErrorCode::kInvalid, "'{}' has a key that Fabric distrusts", certificate->subject_text());
+      }
       if (extensions.constraints) {
-        GRAPEVINE_TRY(CheckConstrainedNames(below, *extensions.constraints));
+        GRAPEVINE_TRY(CheckConstrainedNames(below, *extensions.constraints, release_));
       }
       for (const auto kind :
            {&GeneralNames::domains, &GeneralNames::mailboxes, &GeneralNames::uris, &GeneralNames::addresses}) {
         std::ranges::copy(extensions.names.*kind, std::back_inserter(below.*kind));
       }
     }
-    return CheckCertificatePolicies(chain);
+    return release_ >= GoRelease::k1_24 ? CheckCertificatePolicies(chain) : Result<void>();
   }
 
   std::span<const CertificatePtr> roots_;
   std::span<const CertificatePtr> intermediates_;
+  const KnownSigners* known_signers_;
+  GoRelease release_;
   std::map<const Certificate*, CertificateFields> fields_;
   CertificateChain path_;
-  std::int64_t at_;  // seconds since 1970
+  std::vector<const Certificate*> unverified_;  // those of the path
+  std::optional<std::int64_t> at_;              // seconds since 1970
   int issuers_tried_ = 0;
-  std::vector<CertificateChain> chains_;
+  std::vector<FoundChain> chains_;
   std::string reason_ = "its issuer is not among the configured certificate authorities";
 };
 
@@ -200,9 +237,9 @@ Result<void> CheckLegacyName(const CertificateChain& chain) {
 
 }  // namespace
 
-Result<CertificateChain> FindUniqueChain(const CertificatePtr& certificate, std::span<const CertificatePtr> roots,
-                                         std::span<const CertificatePtr> intermediates) {
-  ChainSearch search(certificate, roots, intermediates);
+Result<std::vector<FoundChain>> FindChains(const CertificatePtr& certificate, std::span<const CertificatePtr> roots,
+                                           std::span<const CertificatePtr> intermediates, const ChainOptions& options) {
+  ChainSearch search(certificate, roots, intermediates, options);
   GRAPEVINE_TRY(search.CheckCertificate(*certificate));
   const auto is_it = [&](const CertificatePtr& root) { return root->der() == certificate->der(); };
   if (std::ranges::any_of(roots, is_it)) {
@@ -210,16 +247,37 @@ Result<CertificateChain> FindUniqueChain(const CertificatePtr& certificate, std:
   } else {
     search.Extend();
   }
-  if (search.chains().empty()) {
+  std::vector<FoundChain> chains = search.TakeChains();
+  if (chains.empty()) {
     return Fail(ErrorCode::kInvalid, "'{}' has no chain to a root certificate: {}", certificate->subject_text(),
                 search.reason());
   }
-  if (search.chains().size() > 1) {
+  const auto is_verified = [](const FoundChain& chain) { return chain.unverified.empty(); };
+  const auto verified = std::ranges::count_if(chains, is_verified);
+  if (verified > 1) {
     return Fail(ErrorCode::kInvalid, "'{}' has {} chains to root certificates; there must be exactly one",
-                certificate->subject_text(), search.chains().size());
+                certificate->subject_text(), verified);
   }
-  GRAPEVINE_TRY(CheckLegacyName(search.chains().front()));
-  return search.chains().front();
+  std::ranges::stable_partition(chains, is_verified);
+  // A verified chain is the only one or one too many, so its fault is final.
+  const Result<void> first = CheckLegacyName(chains.front().certificates);
+  if (!first && verified == 0)
+    std::erase_if(chains, [](const auto& one) { return !CheckLegacyName(one.certificates); });
+  if (!first && (verified == 1 || chains.empty())) return std::unexpected(first.error());
+  return chains;
+}
+
+Result<CertificateChain> FindUniqueChain(const CertificatePtr& certificate, std::span<const CertificatePtr> roots,
+                                         std::span<const CertificatePtr> intermediates) {
+  GRAPEVINE_ASSIGN(auto&& chains, FindChains(certificate, roots, intermediates));
+  GRAPEVINE_TRY(CheckVerified(chains.back()));
+  return std::move(chains.front().certificates);
+}
+
+Result<void> CheckVerified(const FoundChain& chain) {
+  if (chain.unverified.empty()) return {};
+  const auto below = std::ranges::find(chain.certificates, chain.unverified.front(), &CertificatePtr::get);
+  return (*below)->CheckSignatureFrom(**std::next(below));
 }
 
 }  // namespace grapevine::msp

@@ -1,4 +1,4 @@
-// The extensions of certificates that Go 1.26 knows (RFC 5280, section 4.2). Others may have any content.
+// The extensions of certificates that Go knows (RFC 5280, section 4.2). Others may have any content.
 #include <algorithm>
 #include <bit>
 
@@ -31,14 +31,18 @@ bool AddGeneralName(const DerElement& name, GeneralNames& names) {
   return list != nullptr;
 }
 
-bool IsUriName(ByteView uri) {
-  const auto host = HostAndPortOfUri(uri);
-  return IsAscii(uri) && host && IsDomainName(*host);
+bool IsUriName(ByteView uri, GoRelease release) {
+  const auto host = HostAndPortOfUri(uri, release);
+  return IsAscii(uri) && host && IsDomainName(*host, release);
+}
+
+bool IsAddressName(ByteView address, GoRelease release) {
+  return (address.size() == 4 || address.size() == 16) && (release < GoRelease::k1_27 || !IsMappedAddress(address));
 }
 
 // Tells whether `range` is an address with a mask in which no one follows a zero.
-bool IsAddressRange(ByteView range) {
-  if (range.size() != 8 && range.size() != 32) return false;
+bool IsAddressRange(ByteView range, GoRelease release) {
+  if (range.size() % 2 != 0 || !IsAddressName(range.substr(0, range.size() / 2), release)) return false;
   const ByteView mask = range.substr(range.size() / 2);
   const std::size_t edge = mask.find_first_not_of('\xff');
   if (edge == ByteView::npos) return true;
@@ -46,13 +50,15 @@ bool IsAddressRange(ByteView range) {
   return std::countl_one(mixed) == std::popcount(mixed) && mask.find_first_not_of('\0', edge + 1) == ByteView::npos;
 }
 
-bool AreWellFormedConstraints(const GeneralNames& names) {
-  const auto is_mailbox = [](ByteView text) {
-    return IsAscii(text) && (text.contains('@') ? ParseMailbox(text).has_value() : IsDomainConstraint(text));
+bool AreWellFormedConstraints(const GeneralNames& names, GoRelease release) {
+  const auto is_domain = [&](ByteView text) { return IsAscii(text) && IsDomainConstraint(text, release); };
+  const auto is_mailbox = [&](ByteView text) {
+    return IsAscii(text) && (text.contains('@') ? ParseMailbox(text, release).has_value() : is_domain(text));
   };
-  const auto is_host = [](ByteView text) { return IsDomainConstraint(text) && !IsIpv4Text(text) && !IsIpv6Text(text); };
-  return std::ranges::all_of(names.domains, IsDomainConstraint) && std::ranges::all_of(names.mailboxes, is_mailbox) &&
-         std::ranges::all_of(names.uris, is_host) && std::ranges::all_of(names.addresses, IsAddressRange);
+  const auto is_host = [&](ByteView text) { return is_domain(text) && !IsIpv4Text(text) && !IsIpv6Text(text); };
+  const auto is_range = [&](ByteView range) { return IsAddressRange(range, release); };
+  return std::ranges::all_of(names.domains, is_domain) && std::ranges::all_of(names.mailboxes, is_mailbox) &&
+         std::ranges::all_of(names.uris, is_host) && std::ranges::all_of(names.addresses, is_range);
 }
 
 std::optional<std::int64_t> LimitUnlessNegative(std::int64_t number) {
@@ -60,9 +66,10 @@ std::optional<std::int64_t> LimitUnlessNegative(std::int64_t number) {
 }
 
 // Each of the following functions reads one extension, and returns whether it is understood well enough to be critical.
+// Up to Go 1.18 an extension may be repeated. The last one then counts, but Fabric takes the first key identifier.
 
 bool ReadSubjectKeyId(DerReader value, CertificateExtensions& out) {
-  out.subject_key_id = value.Content(kDerOctetString);
+  out.subject_key_id = out.subject_key_id.value_or(value.Content(kDerOctetString));
   return true;
 }
 
@@ -83,11 +90,16 @@ bool ReadKeyUsage(DerReader value, CertificateExtensions& out) {
 bool ReadExtendedKeyUsage(DerReader value, CertificateExtensions& out) {
   constexpr ByteView kAnyUsage("\x55\x1d\x25\x00", 4);
   constexpr ByteView kServerAuthentication = "\x2b\x06\x01\x05\x05\x07\x03\x01";
+  constexpr ByteView kNetscapeGatedCrypto = "\x60\x86\x48\x01\x86\xf8\x42\x04\x01";
+  constexpr ByteView kMicrosoftGatedCrypto = "\x2b\x06\x01\x04\x01\x82\x37\x0a\x03\x03";
   DerReader usages = value.Enter();
   out.allows_server_authentication = !usages.More();
   while (usages.More()) {
     const ByteView usage = usages.Oid();
-    if (usage == kAnyUsage || usage == kServerAuthentication) out.allows_server_authentication = true;
+    const bool is_gated = usage == kNetscapeGatedCrypto || usage == kMicrosoftGatedCrypto;
+    if (usage == kAnyUsage || usage == kServerAuthentication || (is_gated && value.release() == GoRelease::k1_16)) {
+      out.allows_server_authentication = true;
+    }
   }
   return true;
 }
@@ -95,19 +107,21 @@ bool ReadExtendedKeyUsage(DerReader value, CertificateExtensions& out) {
 bool ReadBasicConstraints(DerReader value, CertificateExtensions& out) {
   DerReader fields = value.Enter();
   out.is_ca = fields.Has(kDerBoolean) && fields.Boolean();
-  if (fields.Has(kDerInteger)) out.path_length = fields.Integer();
-  value.Require(out.path_length.value_or(0) >= 0);
+  const bool has_length = fields.Has(kDerInteger);
+  out.path_length = has_length ? LimitUnlessNegative(fields.Integer()) : std::nullopt;
+  value.Require(!has_length || out.path_length || value.release() <= GoRelease::k1_24);
   return true;
 }
 
 // The syntax of domains and mailboxes matters only under name constraints.
 bool ReadAlternativeNames(DerReader value, CertificateExtensions& out) {
   out.encoded_names = value.rest();
-  GeneralNames& names = out.names;
+  GeneralNames& names = out.names = {};
   for (DerReader list = value.Enter(); list.More();) AddGeneralName(list.Any(), names);
-  const auto is_address = [](ByteView address) { return address.size() == 4 || address.size() == 16; };
+  const auto is_uri = [&](ByteView uri) { return IsUriName(uri, value.release()); };
+  const auto is_address = [&](ByteView address) { return IsAddressName(address, value.release()); };
   value.Require(std::ranges::all_of(names.domains, IsAscii) && std::ranges::all_of(names.mailboxes, IsAscii) &&
-                std::ranges::all_of(names.uris, IsUriName) && std::ranges::all_of(names.addresses, is_address));
+                std::ranges::all_of(names.uris, is_uri) && std::ranges::all_of(names.addresses, is_address));
   return !names.empty();
 }
 
@@ -119,7 +133,7 @@ bool ReadNameConstraints(DerReader value, CertificateExtensions& out) {
     for (DerReader subtrees = fields.Enter(tag); subtrees.More();) {
       if (!AddGeneralName(subtrees.Enter().Any(), names)) constraints.has_other_kinds = true;
     }
-    value.Require(AreWellFormedConstraints(names));
+    value.Require(AreWellFormedConstraints(names, value.release()));
   };
   read_subtrees(ConstructedTag(0), constraints.permitted);
   read_subtrees(ConstructedTag(1), constraints.excluded);
@@ -129,6 +143,7 @@ bool ReadNameConstraints(DerReader value, CertificateExtensions& out) {
 }
 
 bool ReadDistributionPoints(DerReader value, CertificateExtensions& /*out*/) {
+  if (value.release() == GoRelease::k1_16) return true;  // It also reads relative names.
   for (DerReader points = value.Enter(); points.More();) {
     DerReader point = points.Enter();
     if (!point.Has(ConstructedTag(0))) continue;
@@ -149,8 +164,12 @@ bool ReadAuthorityAccess(DerReader value, CertificateExtensions& /*out*/) {
 
 bool ReadCertificatePolicies(DerReader value, CertificateExtensions& out) {
   std::vector<ByteView>& policies = out.policy.policies;
-  for (DerReader list = value.Enter(); list.More();) policies.push_back(list.Enter().Content(kDerOid));
-  value.Require(std::ranges::all_of(policies, IsOid) && !HasDuplicateViews(policies));
+  for (DerReader list = value.Enter(); list.More();) {
+    DerReader policy = list.Enter();
+    policies.push_back(value.release() <= GoRelease::k1_18 ? policy.Oid() : policy.Content(kDerOid));
+  }
+  value.Require(std::ranges::all_of(policies, IsOid));
+  value.Require(value.release() <= GoRelease::k1_23 || !HasDuplicateViews(policies));
   return true;
 }
 
@@ -179,22 +198,23 @@ struct KnownExtension {
   ByteView oid;
   const char* name;
   bool (*read)(DerReader, CertificateExtensions&);
-  bool may_be_critical = true;
+  bool may_be_critical = true;  // Up to Go 1.22 all may.
+  GoRelease since = GoRelease::k1_16;
 };
 
 constexpr KnownExtension kKnownExtensions[] = {
     {"\x55\x1d\x0e", "its subject key identifier, which must not be critical,", ReadSubjectKeyId, false},
     {"\x55\x1d\x0f", "its key usage", ReadKeyUsage},
-    {"\x55\x1d\x11", "a subject alternative name", ReadAlternativeNames},
+    {"\x55\x1d\x11", "a subject alternative name, which must be no IPv4-mapped address,", ReadAlternativeNames},
     {"\x55\x1d\x13", "its extension basicConstraints", ReadBasicConstraints},
     {"\x55\x1d\x1e", "a name constraint", ReadNameConstraints},
     {"\x55\x1d\x1f", "a CRL distribution point", ReadDistributionPoints},
     {"\x55\x1d\x20", "its list of policies, which must have each once,", ReadCertificatePolicies},
-    {"\x55\x1d\x21", "a policy mapping", ReadPolicyMappings},
+    {"\x55\x1d\x21", "a policy mapping", ReadPolicyMappings, true, GoRelease::k1_24},
     {"\x55\x1d\x23", "its authority key identifier, which must not be critical,", ReadAuthorityKeyId, false},
-    {"\x55\x1d\x24", "a policy constraint", ReadPolicyConstraints},
+    {"\x55\x1d\x24", "a policy constraint", ReadPolicyConstraints, true, GoRelease::k1_24},
     {"\x55\x1d\x25", "its extended key usage", ReadExtendedKeyUsage},
-    {"\x55\x1d\x36", "its extension inhibitAnyPolicy", ReadInhibitAnyPolicy},
+    {"\x55\x1d\x36", "its extension inhibitAnyPolicy", ReadInhibitAnyPolicy, true, GoRelease::k1_24},
     {"\x2b\x06\x01\x05\x05\x07\x01\x01", "its authority information access, which must not be critical,",
      ReadAuthorityAccess, false},
 };
@@ -208,13 +228,13 @@ CertificateExtensions ReadCertificateExtensions(ByteView list, DerStatus& status
   DerReader reader(list, status);
   while (reader.More()) oids.push_back(extensions.emplace_back(reader.NextExtension()).oid);
   status.Begin("its list of extensions, which must have each once,");
-  reader.Require(!HasDuplicateViews(std::move(oids)));
+  reader.Require(status.release <= GoRelease::k1_18 || !HasDuplicateViews(std::move(oids)));
   for (const Extension& extension : extensions) {
     const auto* const known = std::ranges::find(kKnownExtensions, extension.oid, &KnownExtension::oid);
     bool understood = false;
-    if (known != std::end(kKnownExtensions)) {
+    if (known != std::end(kKnownExtensions) && status.release >= known->since) {
       status.Begin(known->name);
-      reader.Require(known->may_be_critical || !extension.critical);
+      reader.Require(known->may_be_critical || !extension.critical || status.release <= GoRelease::k1_22);
       understood = known->read(reader.Over(extension.value), out);
     }
     if (extension.critical && !understood && out.unhandled_critical.empty()) out.unhandled_critical = extension.oid;

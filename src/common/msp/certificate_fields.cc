@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "crypto/ml_dsa.h"
+
 namespace grapevine::msp {
 namespace {
 
@@ -23,7 +25,8 @@ constexpr NamedCurve kNamedCurves[] = {{{"\x06\x05\x2b\x81\x04\x00\x21", 7}, 28}
                                        {{"\x06\x05\x2b\x81\x04\x00\x22", 7}, 48},
                                        {{"\x06\x05\x2b\x81\x04\x00\x23", 7}, 66}};
 
-// Calls visit(type, text) for each attribute of the next name, and returns the name's encoding.
+// Calls visit(type, text) for each string in the next name, and returns the name's encoding. Go 1.17 to 1.26 allow no
+// other values.
 template <typename Visit>
 ByteView ReadDistinguishedName(DerReader& reader, Visit visit) {
   const DerElement name = reader.Element(kDerSequence);
@@ -31,7 +34,9 @@ ByteView ReadDistinguishedName(DerReader& reader, Visit visit) {
     for (DerReader set = sets.Enter(kDerSet); set.More();) {
       DerReader attribute = set.Enter();
       const ByteView type = attribute.Oid();
-      visit(type, attribute.Text());
+      auto text = attribute.AttributeValue();
+      reader.Require(text || reader.release() >= GoRelease::k1_27 || reader.release() == GoRelease::k1_16);
+      if (text) visit(type, std::move(*text));
     }
   }
   return name.whole;
@@ -60,6 +65,10 @@ SubjectKey ReadSubjectKey(DerReader& reader) {
   } else if (key.algorithm.oid == kRsaKeyOid) {
     key.kind = KeyKind::kRsa;
     reader.Require(key.algorithm.parameters == kDerNullElement && ReadRsaKey(key.bits));
+  } else if (const auto* const ml_dsa = crypto::FindMlDsa(key.algorithm.oid);
+             ml_dsa != nullptr && reader.release() >= GoRelease::k1_27) {
+    key.kind = KeyKind::kMlDsa;
+    reader.Require(key.algorithm.parameters.empty() && key.bits.size() == ml_dsa->key_size);
   } else if (key.algorithm.oid == kDsaKeyOid) {
     reader.Require(IsPositiveInteger(reader.Over(key.bits).BigInteger()));
     DerReader group = reader.Over(key.algorithm.parameters).Enter();
@@ -68,20 +77,24 @@ SubjectKey ReadSubjectKey(DerReader& reader) {
   return key;
 }
 
+// Go 1.16 has another parser, to which the version and the algorithm outside of what is signed mean nothing.
 void ReadSignedFields(DerReader tbs, DerStatus& status, CertificateFields& fields) {
+  const bool is_first_parser = status.release == GoRelease::k1_16;
   status.Begin("its version");
   if (tbs.Has(ConstructedTag(0))) {
     DerReader version = tbs.Enter(ConstructedTag(0));
     const std::int64_t number = version.Integer();
-    tbs.Require(number >= 0 && number <= 2 && !version.More());
-    if (status.good) fields.version = number + 1;
+    const bool is_known = number >= 0 && number <= 2;
+    tbs.Require((is_known || is_first_parser) && !version.More());
+    if (is_known) fields.version = number + 1;
   }
   status.Begin("its serial number, which must not be negative,");
   fields.serial = tbs.BigInteger();
-  tbs.Require(!IsNegativeInteger(fields.serial));
+  tbs.Require(!IsNegativeInteger(fields.serial) || status.release <= GoRelease::k1_22);
   status.Begin("its signature algorithm, which must be the same in both places,");
   DerReader(tbs).Algorithm();
-  tbs.Require(tbs.Element(kDerSequence).whole == fields.signature_algorithm);
+  const ByteView outer_algorithm = std::exchange(fields.signature_algorithm, tbs.Element(kDerSequence).whole);
+  tbs.Require(fields.signature_algorithm == outer_algorithm || is_first_parser);
   status.Begin("its issuer");
   fields.issuer = ReadDistinguishedName(tbs, [](ByteView, const std::string&) {});
   status.Begin("its validity");
@@ -99,22 +112,23 @@ void ReadSignedFields(DerReader tbs, DerStatus& status, CertificateFields& field
   status.Begin("its public key, which for ECDSA must be an uncompressed point of P-224, P-256, P-384 or P-521,");
   fields.key = ReadSubjectKey(tbs);
   fields.behind_key = tbs.rest();
-  if (fields.version == 1) return;
+  if (fields.version == 1 && !is_first_parser) return;
   status.Begin("a unique identifier");
   for (const unsigned char tag : {PrimitiveTag(1), PrimitiveTag(2)}) {
     if (tbs.Has(tag)) tbs.Any();
   }
   status.Begin("its list of extensions");
-  if (fields.version == 3 && tbs.Has(ConstructedTag(3))) {
+  if ((fields.version == 3 || is_first_parser) && tbs.Has(ConstructedTag(3))) {
     fields.extensions = ReadCertificateExtensions(tbs.Enter(ConstructedTag(3)).Content(kDerSequence), status);
   }
 }
 
 }  // namespace
 
-base::Result<CertificateFields> ReadCertificateFields(ByteView der) {
+base::Result<CertificateFields> ReadCertificateFields(ByteView der, GoRelease release) {
   CertificateFields fields;
-  DerStatus status;
+  fields.release = release;
+  DerStatus status{.release = release};
   DerReader input(der, status);
   DerReader outer = input.Enter();
   input.Require(!input.More());

@@ -1,4 +1,4 @@
-// The fields of an X.509 certificate (RFC 5280, section 4), read as Go 1.26 reads them
+// The fields of an X.509 certificate (RFC 5280, section 4), read as Go reads them
 // (docs/protocol/identities.md#certificates). Pure functions; the views borrow from the certificate's bytes.
 #pragma once
 
@@ -49,7 +49,7 @@ struct CertificateExtensions {
   base::ByteView unhandled_critical;  // the identifier of the first such extension
 };
 
-enum class KeyKind { kEcdsa, kEd25519, kRsa, kOther };
+enum class KeyKind { kEcdsa, kEd25519, kRsa, kMlDsa, kOther };
 
 struct SubjectKey {
   KeyKind kind = KeyKind::kOther;
@@ -59,6 +59,7 @@ struct SubjectKey {
 };
 
 struct CertificateFields {
+  GoRelease release = kNewestGo;  // has read them
   base::ByteView tbs;
   base::ByteView signature_algorithm;  // the whole element
   base::ByteView stored_signature;
@@ -75,7 +76,7 @@ struct CertificateFields {
 };
 
 // kInvalid names the malformed part. Whether an ECDSA key is a point of its curve is left to the caller.
-base::Result<CertificateFields> ReadCertificateFields(base::ByteView der);
+base::Result<CertificateFields> ReadCertificateFields(base::ByteView der, GoRelease release = kNewestGo);
 // Reads the fields again, which takes far less time than a signature and keeps known identities small.
 CertificateFields FieldsOf(const Certificate& certificate);
 // Returns the signature to verify, which differs from Certificate::signature() if that ends with unused bits.

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "crypto/der.h"
+#include "crypto/ml_dsa.h"
 #include "crypto/openssl_check.h"
 #include "crypto/openssl_pointer.h"
 
@@ -97,8 +98,9 @@ bool IsPkcs1Encoding(ByteView encoded, const EVP_MD* hash, ByteView digest) {
   const std::string algorithm =
       EncodeDer(kDerOid, {reinterpret_cast<const char*>(OBJ_get0_data(oid)), OBJ_length(oid)}).append(kDerNullElement);
   const std::string info = crypto::DerSequence(crypto::DerSequence(algorithm) + crypto::DerOctetString(digest));
+  constexpr std::size_t kLeastPadding = 11;
+  if (encoded.size() < info.size() + kLeastPadding) return false;
   std::string expected("\0\x01", 2);
-  // The longest info has 83 bytes, and the shortest key 128.
   return encoded == expected.append(encoded.size() - info.size() - 3, '\xff').append(1, '\0').append(info);
 }
 
@@ -139,16 +141,18 @@ BN_MONT_CTX* PreparedModulus(ByteView bytes, const BIGNUM* modulus, BN_CTX* cont
 }
 
 // OpenSSL's own RSA functions have other limits on keys than Go has, so only its arithmetic is used.
-bool IsRsaSignature(const RsaKey& key, const SignatureAlgorithm& algorithm, ByteView message, ByteView signature) {
+bool IsRsaSignature(const RsaKey& key, GoRelease release, const SignatureAlgorithm& algorithm, ByteView message,
+                    ByteView signature) {
   using Number = crypto::OpenSslPointer<BIGNUM, BN_free>;
   const auto number = [](ByteView bytes) {
     return Number(Required(BN_bin2bn(OctetsOf(bytes), static_cast<int>(bytes.size()), nullptr)));
   };
   if (key.modulus.size() > kMaxRsaBits / 8 + 1 || (key.modulus.back() & 1) == 0) return false;
-  if (key.exponent < 3 || key.exponent % 2 == 0 || key.exponent > INT32_MAX) return false;
+  const bool has_limits = release >= GoRelease::k1_24;
+  if (has_limits && (key.exponent < 3 || key.exponent % 2 == 0 || key.exponent > INT32_MAX)) return false;
   const Number modulus = number(key.modulus);
   const auto bits = static_cast<std::size_t>(BN_num_bits(modulus.get()));
-  if (bits < kMinRsaBits || bits > kMaxRsaBits || signature.size() != (bits + 7) / 8) return false;
+  if (bits < (has_limits ? kMinRsaBits : 2) || bits > kMaxRsaBits || signature.size() != (bits + 7) / 8) return false;
   const Number value = number(signature);
   if (BN_cmp(value.get(), modulus.get()) >= 0) return false;
   const Number exponent(Required(BN_new()));
@@ -166,26 +170,12 @@ bool IsRsaSignature(const RsaKey& key, const SignatureAlgorithm& algorithm, Byte
   return std::cmp_less(BN_num_bits(power.get()), bits) && IsPssEncoding(encoded, bits - 1, hash, digest);
 }
 
-}  // namespace
-
-SignatureAlgorithm IdentifySignatureAlgorithm(const AlgorithmIdentifier& identifier) {
-  for (const NamedSignatureAlgorithm& known : kNamedSignatureAlgorithms) {
-    if (identifier.oid == known.oid) return {known.key, known.hash, false};
-  }
-  if (identifier.oid == kEd25519SignatureOid && identifier.parameters.empty()) return {KeyKind::kEd25519, {}, false};
-  return identifier.oid == kPssOid ? IdentifyPss(identifier.parameters) : SignatureAlgorithm();
-}
-
-SignatureAlgorithm IdentifySignatureAlgorithm(ByteView encoded) {
-  DerStatus status;
-  return IdentifySignatureAlgorithm(DerReader(encoded, status).Algorithm());
-}
-
-bool IsSignedBy(const Certificate& issuer, const SignatureAlgorithm& algorithm, ByteView message, ByteView signature) {
+bool IsClassicalSignature(const Certificate& issuer, const SignatureAlgorithm& algorithm, ByteView message,
+                          ByteView signature) {
   if (algorithm.key == KeyKind::kRsa) {
     if (!issuer.has_rsa_key() || algorithm.hash == "MD5") return false;
     const CertificateFields fields = FieldsOf(issuer);
-    return IsRsaSignature(ReadRsaKey(fields.key.bits).value(), algorithm, message, signature);
+    return IsRsaSignature(ReadRsaKey(fields.key.bits).value(), issuer.release(), algorithm, message, signature);
   }
   const crypto::KeyAlgorithm key = issuer.public_key().algorithm();
   if (!(algorithm.key == KeyKind::kEcdsa && crypto::IsEcdsa(key)) &&
@@ -199,6 +189,37 @@ bool IsSignedBy(const Certificate& issuer, const SignatureAlgorithm& algorithm, 
       EVP_DigestVerify(context.get(), OctetsOf(signature), signature.size(), OctetsOf(message), message.size()) == 1;
   if (!good) ERR_clear_error();
   return good;
+}
+
+}  // namespace
+
+SignatureAlgorithm IdentifySignatureAlgorithm(const AlgorithmIdentifier& identifier) {
+  for (const NamedSignatureAlgorithm& known : kNamedSignatureAlgorithms) {
+    if (identifier.oid == known.oid) return {known.key, known.hash, false};
+  }
+  if (identifier.oid == kEd25519SignatureOid && identifier.parameters.empty()) return {KeyKind::kEd25519, {}, false};
+  if (const auto* const ml_dsa = crypto::FindMlDsa(identifier.oid);
+      ml_dsa != nullptr && identifier.parameters.empty()) {
+    return {.key = KeyKind::kMlDsa, .hash = {}, .pss = false, .ml_dsa = ml_dsa};
+  }
+  return identifier.oid == kPssOid ? IdentifyPss(identifier.parameters) : SignatureAlgorithm();
+}
+
+SignatureAlgorithm IdentifySignatureAlgorithm(ByteView encoded) {
+  DerStatus status{.dialect = DerDialect::kGeneral};
+  return IdentifySignatureAlgorithm(DerReader(encoded, status).Algorithm());
+}
+
+SignatureVerdict VerifyIssuersSignature(const Certificate& issuer, const SignatureAlgorithm& algorithm,
+                                        ByteView message, ByteView signature) {
+  if (algorithm.ml_dsa == nullptr) {
+    return IsClassicalSignature(issuer, algorithm, message, signature) ? SignatureVerdict::kGood
+                                                                       : SignatureVerdict::kBad;
+  }
+  if (algorithm.ml_dsa != issuer.ml_dsa_key()) return SignatureVerdict::kBad;
+  const auto verified = crypto::VerifyMlDsa(*algorithm.ml_dsa, FieldsOf(issuer).key.bits, message, signature);
+  if (verified) return SignatureVerdict::kGood;
+  return verified.error().code == base::ErrorCode::kUnavailable ? SignatureVerdict::kUnknown : SignatureVerdict::kBad;
 }
 
 }  // namespace grapevine::msp

@@ -167,7 +167,10 @@ Result<void> CheckChange(const std::string& key, const Element& changed, const E
   if (existing.mod_policy().empty() || !policies.Has(policy)) {
     return Fail(ErrorCode::kInvalid, "unexpected missing policy {} for item {}", existing.mod_policy(), key);
   }
-  if (const auto allowed = policies.Get(policy)->EvaluateSigners(signers); !allowed) {
+  if (auto allowed = policies.Get(policy)->EvaluateSigners(signers); !allowed) {
+    for (const IdentityPtr& signer : signers) {
+      if (!signer->possible_forms().empty()) allowed = signer->validation();  // Its error has the remedy.
+    }
     missing.push_back({.element = key, .policy = policy, .reason = allowed.error().message});
   }
   return {};

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ascii.h"
@@ -22,14 +23,16 @@ struct ShorterFirst {
 // The constraint "a.b" covers a.b and all below it, ".a.b" only what is below, and "" everything.
 class DomainSubtrees {
  public:
-  explicit DomainSubtrees(bool excludes) : excludes_(excludes) {}
+  explicit DomainSubtrees(bool covers_wildcards) : covers_wildcards_(covers_wildcards) {}
 
   void Add(ByteView constraint) {
+    if (constraint == ".") constraint = {};  // Only early releases of Go read it.
     const std::string& added = *constraints_.insert(base::ToLower(constraint)).first;
-    if (const std::size_t dot = added.find('.'); excludes_ && dot != ByteView::npos) parents_.insert(added.substr(dot));
+    const std::size_t dot = added.find('.');
+    if (covers_wildcards_ && dot != ByteView::npos) parents_.insert(added.substr(dot));
   }
 
-  // `name` is in lower case. A wildcard is excluded as soon as one of the names that it stands for is.
+  // `name` is in lower case. With `covers_wildcards`, a wildcard is covered if one of the names that it stands for is.
   bool Covers(ByteView name) const {
     if (constraints_.contains(name) || constraints_.contains(ByteView())) return true;
     const std::size_t first = name.find('.');
@@ -40,34 +43,31 @@ class DomainSubtrees {
   }
 
  private:
-  bool excludes_;
+  bool covers_wildcards_;
   std::set<std::string, ShorterFirst> constraints_;
   std::set<std::string, ShorterFirst> parents_;  // the constraints without their first labels
 };
 
 ByteView StartOfRange(ByteView range) { return range.substr(0, range.size() / 2); }
 
-// An IPv4 address in the form of IPv6 lies only in a range whose address has that form too, and no other one does.
-bool RangeHas(ByteView range, ByteView address) {
-  constexpr ByteView kMapped("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);
-  if (StartOfRange(range).starts_with(kMapped) != address.starts_with(kMapped)) return false;
-  for (std::size_t i = 0; i < address.size(); ++i) {
-    if (((address[i] ^ range[i]) & range[address.size() + i]) != 0) return false;
-  }
-  return true;
-}
-
-// The ranges of one address family. Go orders them by their addresses as written, drops each that lies within the one
-// before it, and asks only the nearest one. So a range whose address has bits outside of its mask may be overlooked.
+// The ranges of one address family. Go orders them by their addresses, drops each that lies within the one before it,
+// and asks only the nearest one. Go 1.26 does so without masking the addresses first, and may overlook a range.
 class AddressRanges {
  public:
-  AddressRanges(std::vector<ByteView> ranges, std::size_t address_size) {
-    std::ranges::sort(ranges);
-    for (const ByteView range : ranges) {
-      if (range.size() != 2 * address_size) continue;
+  AddressRanges(const std::vector<ByteView>& ranges, std::size_t address_size, GoRelease release) : release_(release) {
+    std::set<std::string> ordered;
+    for (const ByteView written : ranges) {
+      if (written.size() != 2 * address_size) continue;
+      std::string range(written);
+      for (std::size_t i = 0; i < address_size && release != GoRelease::k1_26; ++i) {
+        range[i] = static_cast<char>(range[i] & range[address_size + i]);
+      }
+      ordered.insert(std::move(range));
+    }
+    for (const std::string& range : ordered) {
       std::string last(StartOfRange(range));
       for (std::size_t i = 0; i < address_size; ++i) last[i] = static_cast<char>(last[i] | ~range[address_size + i]);
-      if (ranges_.empty() || !RangeHas(ranges_.back(), StartOfRange(range)) || !RangeHas(ranges_.back(), last)) {
+      if (ranges_.empty() || !Has(ranges_.back(), StartOfRange(range)) || !Has(ranges_.back(), last)) {
         ranges_.push_back(range);
       }
     }
@@ -76,22 +76,36 @@ class AddressRanges {
   bool Covers(ByteView address) const {
     if (ranges_.empty()) return false;
     const auto above = std::ranges::upper_bound(ranges_, address, {}, StartOfRange);
-    return RangeHas(above == ranges_.begin() ? *above : *(above - 1), address);
+    return Has(above == ranges_.begin() ? *above : *(above - 1), address);
   }
 
  private:
-  std::vector<ByteView> ranges_;
+  // From Go 1.26 on, a mapped IPv4 address lies only in a range whose address is one too, and no other address does.
+  bool Has(ByteView range, ByteView address) const {
+    if (release_ >= GoRelease::k1_26 && IsMappedAddress(StartOfRange(range)) != IsMappedAddress(address)) return false;
+    for (std::size_t i = 0; i < address.size(); ++i) {
+      if (((address[i] ^ range[i]) & range[address.size() + i]) != 0) return false;
+    }
+    return true;
+  }
+
+  GoRelease release_;
+  std::vector<std::string> ranges_;
 };
 
 // The permitted or the excluded subtrees of an authority.
 struct Subtrees {
-  Subtrees(const GeneralNames& names, bool excludes)
-      : domains(excludes), uris(excludes), mail_domains(excludes), ipv4(names.addresses, 4), ipv6(names.addresses, 16) {
+  Subtrees(const GeneralNames& names, bool covers_wildcards, GoRelease release)
+      : domains(covers_wildcards),
+        uris(covers_wildcards),
+        mail_domains(covers_wildcards),
+        ipv4(names.addresses, 4, release),
+        ipv6(names.addresses, 16, release) {
     for (const ByteView domain : names.domains) domains.Add(domain);
     for (const ByteView host : names.uris) uris.Add(host);
     for (const ByteView constraint : names.mailboxes) {
       if (constraint.contains('@')) {
-        mailboxes.insert(ParseMailbox(constraint).value());
+        mailboxes.insert(ParseMailbox(constraint, release).value());
       } else {
         mail_domains.Add(constraint);
       }
@@ -104,14 +118,14 @@ struct Subtrees {
 };
 
 // Returns the host of a URI in lower case; nothing if it has none, several, or an IP address.
-std::optional<std::string> DomainOfUri(ByteView uri) {
-  std::string host = base::ToLower(HostAndPortOfUri(uri).value_or(""));
+std::optional<std::string> DomainOfUri(ByteView uri, GoRelease release) {
+  std::string host = base::ToLower(HostAndPortOfUri(uri, release).value_or(""));
   if (host.empty() || host.starts_with('[')) return std::nullopt;
   if (const std::size_t colon = host.find(':'); colon != ByteView::npos) {
     if (colon != host.rfind(':') || host.contains(']')) return std::nullopt;
     host.resize(colon);
   }
-  if (IsIpv4Text(host) || !IsDomainName(host)) return std::nullopt;
+  if (IsIpv4Text(host) || !IsDomainName(host, release)) return std::nullopt;
   return host;
 }
 
@@ -123,10 +137,11 @@ std::unexpected<base::Error> RefuseName(ByteView name, const char* reason) {
 
 }  // namespace
 
-base::Result<void> CheckConstrainedNames(const GeneralNames& names, const NameConstraints& constraints) {
+base::Result<void> CheckConstrainedNames(const GeneralNames& names, const NameConstraints& constraints,
+                                         GoRelease release) {
   if (names.empty()) return {};
-  const Subtrees permitted(constraints.permitted, false);
-  const Subtrees excluded(constraints.excluded, true);
+  const Subtrees permitted(constraints.permitted, false, release);
+  const Subtrees excluded(constraints.excluded, release >= GoRelease::k1_26, release);
   // A kind of name without permitted subtrees is permitted everywhere.
   const auto check = [&](ByteView shown, const std::vector<ByteView>& of_kind,
                          const auto& covers) -> base::Result<void> {
@@ -135,12 +150,12 @@ base::Result<void> CheckConstrainedNames(const GeneralNames& names, const NameCo
     return {};
   };
   for (const ByteView name : names.domains) {
-    if (!IsDomainName(name)) return RefuseName(name, "is no domain name to check against");
+    if (!IsDomainName(name, release)) return RefuseName(name, "is no domain name to check against");
     const auto covers = [domain = base::ToLower(name)](const Subtrees& in) { return in.domains.Covers(domain); };
     GRAPEVINE_TRY(check(name, constraints.permitted.domains, covers));
   }
   for (const ByteView name : names.mailboxes) {
-    const auto mailbox = ParseMailbox(name);
+    const auto mailbox = ParseMailbox(name, release);
     if (!mailbox) return RefuseName(name, "is no e-mail address to check against");
     const auto covers = [&](const Subtrees& in) {
       return in.mailboxes.contains(*mailbox) || in.mail_domains.Covers(mailbox->domain);
@@ -148,7 +163,7 @@ base::Result<void> CheckConstrainedNames(const GeneralNames& names, const NameCo
     GRAPEVINE_TRY(check(name, constraints.permitted.mailboxes, covers));
   }
   for (const ByteView name : names.uris) {
-    const auto domain = DomainOfUri(name);
+    const auto domain = DomainOfUri(name, release);
     if (!domain) return RefuseName(name, "has no host name to check against");
     const auto covers = [&](const Subtrees& in) { return in.uris.Covers(*domain); };
     GRAPEVINE_TRY(check(name, constraints.permitted.uris, covers));

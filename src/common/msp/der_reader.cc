@@ -68,13 +68,14 @@ int TakeDigitPair(ByteView& text) {
 }
 
 // Returns the seconds east of Greenwich. No offset must be written as Z.
-std::optional<int> ZoneOffset(ByteView zone) {
+std::optional<int> ZoneOffset(ByteView zone, GoRelease release) {
   if (zone == "Z") return 0;
   if (zone.size() != 5 || (zone[0] != '+' && zone[0] != '-')) return std::nullopt;
   const int sign = TakeOctet(zone) == '-' ? -1 : 1;
   const int hours = TakeDigitPair(zone);
   const int minutes = TakeDigitPair(zone);
-  if (hours < 0 || hours > 24 || minutes < 0 || minutes > 59 || hours + minutes == 0) return std::nullopt;
+  const int max_hours = release >= GoRelease::k1_23 ? 24 : 99;
+  if (hours < 0 || hours > max_hours || minutes < 0 || minutes > 59 || hours + minutes == 0) return std::nullopt;
   return sign * (hours * 3600 + minutes * 60);
 }
 
@@ -84,7 +85,7 @@ void SkipFraction(ByteView& text) {
   if (text.starts_with('.') && end > 1 && end <= 10 && text[end - 1] != '0') text.remove_prefix(end);
 }
 
-std::optional<std::int64_t> ParseDerTime(ByteView text, bool generalized, DerDialect dialect) {
+std::optional<std::int64_t> ParseDerTime(ByteView text, bool generalized, const DerStatus& status) {
   const int century = generalized ? TakeDigitPair(text) : 0;
   const int short_year = TakeDigitPair(text);
   const int month = TakeDigitPair(text);
@@ -93,8 +94,8 @@ std::optional<std::int64_t> ParseDerTime(ByteView text, bool generalized, DerDia
   const int minute = TakeDigitPair(text);
   int second = TakeDigitPair(text);
   if (second < 0 && !generalized) second = 0;
-  if (generalized && dialect == DerDialect::kGeneral) SkipFraction(text);
-  const auto offset = ZoneOffset(text);
+  if (generalized && status.dialect == DerDialect::kGeneral) SkipFraction(text);
+  const auto offset = ZoneOffset(text, status.release);
   if (!offset || std::min({century, short_year, month, day, hour, minute, second}) < 0) return std::nullopt;
   const int year = short_year + 100 * (generalized ? century : short_year < 50 ? 20 : 19);
   const std::chrono::year_month_day date = std::chrono::year(year) / month / day;
@@ -110,35 +111,48 @@ bool IsPrintableCharacter(char c) {
 }
 
 void AppendCodePoint(unsigned point, std::string& utf8) {
-  if (point >= 0x800) {
-    utf8 += static_cast<char>(0xe0 | point >> 12);
-    utf8 += static_cast<char>(0x80 | (point >> 6 & 0x3f));
-  } else if (point >= 0x80) {
-    utf8 += static_cast<char>(0xc0 | point >> 6);
-  }
-  utf8 += static_cast<char>(point < 0x80 ? point : 0x80 | (point & 0x3f));
+  const unsigned trailing = point >= 0x10000 ? 3 : point >= 0x800 ? 2 : point >= 0x80 ? 1 : 0;
+  const unsigned mark = trailing == 0 ? 0 : 0xff80U >> trailing;
+  utf8 += static_cast<char>(mark | point >> (6 * trailing));
+  for (unsigned i = trailing; i > 0; --i) utf8 += static_cast<char>(0x80 | (point >> (6 * (i - 1)) & 0x3f));
 }
 
-// Converts UCS-2. One NUL at the end is dropped; surrogates and noncharacters are refused.
-std::optional<std::string> DecodeBmpText(ByteView content) {
+unsigned TakeCodeUnit(ByteView& content) {
+  const unsigned high = TakeOctet(content);
+  return high << 8 | TakeOctet(content);
+}
+
+// Completes a surrogate of UTF-16 with the one that follows it. Half a pair becomes the replacement character.
+unsigned JoinSurrogates(unsigned first, ByteView& content) {
+  if (first >= 0xdc00 || content.empty() || (content.front() & 0xfc) != 0xdc) return 0xfffd;
+  return 0x10000 + ((first & 0x3ff) << 10 | (TakeCodeUnit(content) & 0x3ff));
+}
+
+// Converts UCS-2. One NUL at the end is dropped. From Go 1.25 on, surrogates and noncharacters are refused.
+std::optional<std::string> DecodeBmpText(ByteView content, GoRelease release) {
   if (content.size() % 2 != 0) return std::nullopt;
   if (content.ends_with(ByteView("\0\0", 2))) content.remove_suffix(2);
   std::string text;
   while (!content.empty()) {
-    const unsigned high = TakeOctet(content);
-    const unsigned point = high << 8 | TakeOctet(content);
-    if ((point >= 0xd800 && point <= 0xdfff) || (point >= 0xfdd0 && point <= 0xfdef) || point >= 0xfffe) {
-      return std::nullopt;
-    }
-    AppendCodePoint(point, text);
+    const unsigned unit = TakeCodeUnit(content);
+    const bool is_surrogate = unit >= 0xd800 && unit <= 0xdfff;
+    const bool is_character = !is_surrogate && (unit < 0xfdd0 || unit > 0xfdef) && unit < 0xfffe;
+    if (!is_character && release >= GoRelease::k1_25) return std::nullopt;
+    AppendCodePoint(is_surrogate ? JoinSurrogates(unit, content) : unit, text);
   }
   return text;
 }
 
-std::optional<std::string> DecodeDerText(const DerElement& element) {
+bool IsTextTag(unsigned char tag) {
+  return tag == kUtf8StringTag || tag == kNumericStringTag || tag == kPrintableStringTag || tag == kTeletexStringTag ||
+         tag == kIa5StringTag || tag == kBmpStringTag;
+}
+
+std::optional<std::string> DecodeDerText(const DerElement& element, GoRelease release) {
   const ByteView content = element.content;
-  if (element.tag == kBmpStringTag) return DecodeBmpText(content);
-  if (element.tag == kTeletexStringTag) {  // It counts as Latin-1.
+  if (element.tag == kBmpStringTag) return DecodeBmpText(content, release);
+  if (element.tag == kTeletexStringTag) {  // It counts as Latin-1 from Go 1.25 on.
+    if (release < GoRelease::k1_25) return std::string(content);
     std::string text;
     for (const char c : content) AppendCodePoint(static_cast<unsigned char>(c), text);
     return text;
@@ -239,16 +253,25 @@ std::string DerReader::RightAlignedBits() {
 
 std::int64_t DerReader::Time() {
   const bool generalized = Has(kDerGeneralizedTime);
-  const auto time =
-      ParseDerTime(Content(generalized ? kDerGeneralizedTime : kDerUtcTime), generalized, status_->dialect);
+  const auto time = ParseDerTime(Content(generalized ? kDerGeneralizedTime : kDerUtcTime), generalized, *status_);
   Require(time.has_value());
   return time.value_or(0);
 }
 
-std::string DerReader::Text() {
-  auto text = DecodeDerText(Any());
-  Require(text.has_value());
-  return std::move(text).value_or("");
+std::optional<std::string> DerReader::AttributeValue() {
+  DerReader typed = *this;
+  const DerElement element = Any();
+  if (IsTextTag(element.tag)) {
+    auto text = DecodeDerText(element, release());
+    Require(text.has_value());
+    return text;
+  }
+  if (element.tag == kDerBoolean && release() >= GoRelease::k1_24) typed.Boolean();
+  if (element.tag == kDerInteger) typed.Integer();
+  if (element.tag == kDerBitString) typed.Bits();
+  if (element.tag == kDerOid) typed.Oid();
+  if (element.tag == kDerUtcTime || element.tag == kDerGeneralizedTime) typed.Time();
+  return std::nullopt;
 }
 
 AlgorithmIdentifier DerReader::Algorithm() {
@@ -291,12 +314,16 @@ bool IsAscii(ByteView text) {
   return std::ranges::none_of(text, [](char c) { return (c & 0x80) != 0; });
 }
 
-bool IsTextTag(unsigned char tag) {
-  return tag == kUtf8StringTag || tag == kNumericStringTag || tag == kPrintableStringTag || tag == kTeletexStringTag ||
-         tag == kIa5StringTag || tag == kBmpStringTag;
-}
-
 std::string SerialText(ByteView integer) {
+  if (IsNegativeInteger(integer)) {
+    std::string magnitude = '\0' + std::string(integer);
+    unsigned carry = 1;
+    for (std::size_t i = integer.size(); i > 0; --i, carry >>= 8) {
+      carry += static_cast<unsigned char>(~magnitude[i]);
+      magnitude[i] = static_cast<char>(carry);
+    }
+    return "-" + SerialText(ByteView(magnitude).substr(magnitude.find_first_not_of('\0') - 1));
+  }
   if (integer.starts_with('\0')) integer.remove_prefix(1);
   std::string text = integer.empty() ? "0" : base::ToHex(integer);
   for (char& digit : text) digit = digit >= 'a' ? static_cast<char>(digit - 'a' + 'A') : digit;

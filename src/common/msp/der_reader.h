@@ -1,4 +1,4 @@
-// Reads the ASN.1 structures of certificates and revocation lists (X.690), and accepts what Go 1.26 accepts.
+// Reads the ASN.1 structures of certificates and revocation lists (X.690), and accepts what Go accepts.
 //
 // A reader borrows its input. It reads only what it is asked for, so elements behind the last expected one are ignored.
 // After the first failure every read returns an empty value, which lets a grammar check for failure once, at its end.
@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "msp/der.h"
+#include "msp/go_release.h"
 
 namespace grapevine::msp {
 
@@ -36,6 +37,7 @@ enum class DerDialect {
 // The outcome of reading one structure, shared by the readers of all its parts.
 struct DerStatus {
   DerDialect dialect = DerDialect::kCertificate;
+  GoRelease release = kNewestGo;
   const char* part = "its encoding";  // names what is being read; it stays at the first failure
   bool good = true;
 
@@ -63,6 +65,7 @@ class DerReader {
   // Tells whether input is left and nothing has failed.
   bool More() const { return status_->good && !rest_.empty(); }
   base::ByteView rest() const { return rest_; }
+  GoRelease release() const { return status_->release; }
   void Require(bool condition) const { status_->good = status_->good && condition; }
   // Returns a reader of other bytes, whose failures count for the same structure.
   DerReader Over(base::ByteView input) const { return {input, *status_}; }
@@ -89,8 +92,9 @@ class DerReader {
   std::string RightAlignedBits();
   // Returns a UTCTime or a GeneralizedTime in seconds since 1970.
   std::int64_t Time();
-  // Returns a string of one of the six types that Go allows in names, as UTF-8.
-  std::string Text();
+  // Reads the value of an attribute of a name. It returns one of Go's six types of strings as UTF-8, and nothing for
+  // other types. A value of a simple type must be well-formed; others may have any content.
+  std::optional<std::string> AttributeValue();
   AlgorithmIdentifier Algorithm();
   Extension NextExtension();
 
@@ -104,13 +108,12 @@ bool IsOid(base::ByteView content);
 // Precondition: DerReader::Oid has returned `content`.
 std::string DottedOid(base::ByteView content);
 bool IsAscii(base::ByteView text);
-bool IsTextTag(unsigned char tag);
 // These take what DerReader::BigInteger returns.
 inline bool IsNegativeInteger(base::ByteView integer) { return !integer.empty() && (integer[0] & 0x80) != 0; }
 inline bool IsPositiveInteger(base::ByteView integer) {
   return !IsNegativeInteger(integer) && integer.find_first_not_of('\0') != base::ByteView::npos;
 }
-// Formats an integer that is not negative as Certificate::serial() does.
+// Formats an integer as Certificate::serial() does.
 std::string SerialText(base::ByteView integer);
 
 }  // namespace grapevine::msp

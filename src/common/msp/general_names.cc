@@ -91,27 +91,28 @@ bool HasGoodPercents(ByteView text) {
 constexpr ByteView kHostMarks = "-._~!$&'()*+,;=:[]<>\"%";
 
 // Decodes [address%25zone]:port (RFC 6874).
-std::optional<std::string> DecodeIpLiteral(ByteView host) {
+std::optional<std::string> DecodeIpLiteral(ByteView host, GoRelease release) {
   const std::size_t end = host.rfind(']');
   if (end == kNowhere) return std::nullopt;
   const ByteView port = host.substr(end + 1);
   const ByteView inside = host.substr(1, end - 1);
   const ByteView address = inside.substr(0, inside.find("%25"));
   const bool has_empty_zone = inside.substr(address.size()) == "%25";
-  if (!IsIpv6Text(address) || has_empty_zone) return std::nullopt;
+  if (release >= GoRelease::k1_25 && (!IsIpv6Text(address) || has_empty_zone)) return std::nullopt;
   if (!port.empty() && (port[0] != ':' || !HasOnlyDigits(port.substr(1)))) return std::nullopt;
   return DecodePercents(host, [](char c) { return c == ' ' || IsAlphanumericOr(c, kHostMarks); });
 }
 
-std::optional<std::string> DecodeAuthority(ByteView scheme, ByteView authority) {
+std::optional<std::string> DecodeAuthority(ByteView scheme, ByteView authority, GoRelease release) {
   const std::size_t at = authority.rfind('@');
   const ByteView user = at == kNowhere ? ByteView() : authority.substr(0, at);
   const ByteView host = at == kNowhere ? authority : authority.substr(at + 1);
   if (!HasOnlyAlphanumericsOr(user, "-._~!$&'()*+,;=:@%") || !HasGoodPercents(user)) return std::nullopt;
-  if (!HasOnlyAlphanumericsOr(host, kHostMarks) || host.find('[', 1) != kNowhere) return std::nullopt;
-  if (host.starts_with('[')) return DecodeIpLiteral(host);
+  const bool is_strict = release >= GoRelease::k1_26;
+  if (!HasOnlyAlphanumericsOr(host, kHostMarks) || (is_strict && host.find('[', 1) != kNowhere)) return std::nullopt;
+  if (host.starts_with('[')) return DecodeIpLiteral(host, release);
   // Other schemes than these may list several hosts, each with its port.
-  const bool has_one_host = scheme == "http" || scheme == "https";
+  const bool has_one_host = is_strict && (scheme == "http" || scheme == "https");
   const std::size_t colon = has_one_host ? host.find(':') : host.rfind(':');
   if (colon != kNowhere && !HasOnlyDigits(host.substr(colon + 1))) return std::nullopt;
   return DecodePercents(host, [](char c) { return c == '%' || (c & 0x80) != 0; });
@@ -119,13 +120,19 @@ std::optional<std::string> DecodeAuthority(ByteView scheme, ByteView authority) 
 
 }  // namespace
 
-bool IsDomainName(ByteView name) {
+bool IsDomainName(ByteView name, GoRelease release) {
+  if (release <= GoRelease::k1_22 && name.size() > 1 && name.front() == '.') name.remove_prefix(1);
   return !name.starts_with('.') && !name.ends_with('.') && !name.contains("..") &&
-         std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; });
+         (release == GoRelease::k1_25 || std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; }));
 }
 
-bool IsDomainConstraint(ByteView constraint) {
-  return IsDomainName(constraint.size() > 1 && constraint[0] == '.' ? constraint.substr(1) : constraint);
+bool IsDomainConstraint(ByteView constraint, GoRelease release) {
+  if (constraint == ".") return release <= GoRelease::k1_24;
+  return IsDomainName(constraint.starts_with('.') ? constraint.substr(1) : constraint, release);
+}
+
+bool IsMappedAddress(ByteView address) {
+  return address.size() == 16 && address.starts_with(ByteView("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12));
 }
 
 bool IsIpv4Text(ByteView text) {
@@ -146,13 +153,14 @@ bool IsIpv6Text(ByteView text) {
   return before && behind && *before + *behind < 8;
 }
 
-std::optional<Mailbox> ParseMailbox(ByteView address) {
+std::optional<Mailbox> ParseMailbox(ByteView address, GoRelease release) {
   auto local = TakeLocalPart(address);
-  if (!local || !address.starts_with('@') || !IsDomainName(address.substr(1))) return std::nullopt;
+  if (!local || !address.starts_with('@') || !IsDomainName(address.substr(1), release)) return std::nullopt;
+  if (release >= GoRelease::k1_27 && address.substr(1).contains('@')) return std::nullopt;
   return Mailbox{std::move(*local), base::ToLower(address.substr(1))};
 }
 
-std::optional<std::string> HostAndPortOfUri(ByteView uri) {
+std::optional<std::string> HostAndPortOfUri(ByteView uri, GoRelease release) {
   if (!HasGoodPercents(CutOffAt(uri, '#'))) return std::nullopt;
   if (std::ranges::any_of(uri, [](unsigned char c) { return c < ' ' || c == 0x7f; })) return std::nullopt;
   CutOffAt(uri, '?');
@@ -168,7 +176,7 @@ std::optional<std::string> HostAndPortOfUri(ByteView uri) {
   }
   uri.remove_prefix(2);
   if (!HasGoodPercents(CutOffAt(uri, '/'))) return std::nullopt;
-  return DecodeAuthority(scheme, uri);
+  return DecodeAuthority(scheme, uri, release);
 }
 
 }  // namespace grapevine::msp

@@ -31,13 +31,14 @@ class Identity {
  public:
   Identity(std::string msp_id, CertificatePtr certificate, std::string identifier,
            std::vector<OrganizationalUnit> organizational_units, crypto::HashAlgorithm hash,
-           base::Result<void> validation)
+           base::Result<void> validation, std::vector<std::shared_ptr<const Identity>> possible_forms = {})
       : msp_id_(std::move(msp_id)),
         certificate_(std::move(certificate)),
         identifier_(std::move(identifier)),
         organizational_units_(std::move(organizational_units)),
         hash_(hash),
-        validation_(std::move(validation)) {}
+        validation_(std::move(validation)),
+        possible_forms_(std::move(possible_forms)) {}
   // Makes an anonymous identity.
   Identity(std::string msp_id, std::shared_ptr<const idemix::Member> member, std::string identifier,
            OrganizationalUnit unit, base::Result<void> validation);
@@ -60,6 +61,9 @@ class Identity {
   const crypto::PublicKey& key() const { return own_key_ ? *own_key_ : certificate_->public_key(); }
   // Whether it is a valid member. Deserialising does not require it.
   const base::Result<void>& validation() const { return validation_; }
+  // An identity is not valid if OpenSSL cannot verify a signature in its chain (docs/protocol/identities.md#ml-dsa).
+  // This returns the valid identities that Fabric may take it for, one for each chain, and otherwise nothing.
+  const std::vector<std::shared_ptr<const Identity>>& possible_forms() const { return possible_forms_; }
   // An anonymous identity never expires.
   base::WallTime not_after() const { return is_anonymous() ? base::WallTime::max() : certificate_->not_after(); }
 
@@ -77,6 +81,7 @@ class Identity {
   std::vector<OrganizationalUnit> organizational_units_;
   crypto::HashAlgorithm hash_;
   base::Result<void> validation_;
+  std::vector<std::shared_ptr<const Identity>> possible_forms_;
   std::shared_ptr<const idemix::Member> idemix_;
 };
 

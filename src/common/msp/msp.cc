@@ -18,12 +18,26 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
+namespace {
+
+// A list that OpenSSL cannot verify is by the issuer of a certificate that it cannot verify either, so the doubt stays.
+Result<void> UnlessUnverified(Result<void> revocation) {
+  return revocation || revocation.error().code == ErrorCode::kUnavailable ? Result<void>() : std::move(revocation);
+}
+
+}  // namespace
+
 Msp::Msp(std::unique_ptr<const State> state) : state_(std::move(state)) {}
 Msp::~Msp() = default;
 
 bool Msp::is_idemix() const { return state_->idemix_organization != nullptr; }
 bool Msp::has_node_ous() const { return state_->node_ous_enabled; }
 const std::vector<std::string>& Msp::troubles() const { return state_->troubles; }
+Result<void> Msp::CheckLoadedByNewest() const {
+  if (state_->verdict_of_newest) return {};
+  return base::Wrap(state_->verdict_of_newest.error(), "MSP {}", state_->id);
+}
+
 const std::string& Msp::id() const { return state_->id; }
 MspVersion Msp::version() const { return state_->version; }
 const std::vector<CertificatePtr>& Msp::tls_roots() const { return state_->tls_roots; }
@@ -34,7 +48,7 @@ Result<IdentityPtr> Msp::Deserialize(base::ByteView id_bytes) const {
     auto member = idemix::DeserializeMember(state_->id, state_->idemix_organization, id_bytes);
     return member ? member : base::Wrap(member.error(), "identity of Idemix MSP {}", state_->id);
   }
-  auto certificate = Certificate::FromPem(id_bytes);
+  auto certificate = Certificate::FromPem(id_bytes, state_->release);
   if (!certificate) return base::Wrap(certificate.error(), "identity of MSP {}", state_->id);
   // Fabric accepts a configuration with an unknown hash family, but then rejects every signature that needs a hash.
   if (!state_->unknown_hash_family.empty() &&
@@ -65,12 +79,56 @@ std::string Msp::State::Identifier(std::span<const CertificatePtr> certificates)
   return {digest.data(), size};
 }
 
+void Msp::State::NoteRefusalOfNewest(const base::Error& refusal, const std::string& consequence) {
+  if (verdict_of_newest) verdict_of_newest = std::unexpected(refusal);
+  troubles.push_back(
+      fmt::format("{}. Correct what Fabric {} refuse: {}", consequence, kFabricBuilds.front().fabric, refusal.message));
+}
+
+Result<CertificateChain> Msp::State::FindChain(const CertificatePtr& certificate) const {
+  GRAPEVINE_ASSIGN(auto&& chains, ChainsOf(certificate));
+  return std::move(chains.front().certificates);
+}
+
+Result<void> Msp::State::CheckAuthority(const Certificate& authority,
+                                        const Result<std::vector<FoundChain>>& chains) const {
+  if (!authority.is_ca()) {
+    return Fail(ErrorCode::kInvalid, "'{}' is not a certificate authority; its basic constraints need the CA flag",
+                authority.subject_text());
+  }
+  if (!authority.subject_key_identifier()) {
+    return Fail(ErrorCode::kInvalid, "'{}' has no Subject Key Identifier; a certificate authority needs one",
+                authority.subject_text());
+  }
+  if (!chains) return std::unexpected(chains.error());
+  const CertificateChain& chain = chains->front().certificates;
+  return chain.size() == 1 ? Result<void>() : UnlessUnverified(CheckRevocation(chain));
+}
+
 Result<IdentityPtr> Msp::State::MakeIdentity(const CertificatePtr& certificate) const {
-  if (certificate->public_key().algorithm() == crypto::KeyAlgorithm::kOther && !certificate->has_rsa_key()) {
+  if (certificate->public_key().algorithm() == crypto::KeyAlgorithm::kOther && !certificate->has_rsa_key() &&
+      certificate->ml_dsa_key() == nullptr) {
     return Fail(ErrorCode::kInvalid, "'{}' has an unsupported kind of key; expected ECDSA",
                 certificate->subject_text());
   }
-  auto chain = FindChain(certificate);
+  auto chains = ChainsOf(certificate);
+  if (!chains) return MakeIdentityWith(certificate, std::unexpected(chains.error()));
+  const Result<void> is_verified = CheckVerified(chains->back());
+  if (is_verified) return MakeIdentityWith(certificate, std::move(chains->front().certificates));
+  std::vector<IdentityPtr> forms;
+  for (const FoundChain& chain : *chains) {
+    auto form = MakeIdentityWith(certificate, chain.certificates);
+    if (form && (*form)->validation()) forms.push_back(std::move(*form));
+  }
+  if (forms.empty()) return MakeIdentityWith(certificate, chains->front().certificates);
+  const IdentityPtr likeliest = forms.front();
+  return std::make_shared<const Identity>(
+      id, likeliest->certificate(), likeliest->identifier(), std::vector<OrganizationalUnit>(), message_hash,
+      Fail(ErrorCode::kDenied, "{}", is_verified.error().message), std::move(forms));
+}
+
+Result<IdentityPtr> Msp::State::MakeIdentityWith(const CertificatePtr& certificate,
+                                                 Result<CertificateChain> chain) const {
   GRAPEVINE_ASSIGN(const CertificatePtr& sanitised, Sanitise(certificate, chain));
   if (chain) chain->front() = sanitised;
   std::vector<OrganizationalUnit> units;
@@ -80,7 +138,7 @@ Result<IdentityPtr> Msp::State::MakeIdentity(const CertificatePtr& certificate) 
     for (const std::string& name : sanitised->organizational_units()) units.push_back({name, certifiers});
     validation = CheckKey(*sanitised);
   }
-  if (validation) validation = CheckRevocation(*chain, revocation_lists);
+  if (validation) validation = UnlessUnverified(CheckRevocation(*chain));
   if (validation) validation = CheckOrganizationalUnits(units);
   if (validation) validation = CheckNodeOus(units);
   return std::make_shared<const Identity>(id, sanitised, base::ToHex(Identifier({&sanitised, 1})), std::move(units),
@@ -96,6 +154,8 @@ Result<CertificatePtr> Msp::State::Sanitise(const CertificatePtr& certificate,
   }
   if (!chain) return std::unexpected(chain.error());
   if (chain->size() < 2) {
+    // Fabric 2.4 takes any CA for a root.
+    if (release <= GoRelease::k1_18 && certificate->is_ca()) return Sanitize(certificate, *certificate);
     return Fail(ErrorCode::kInvalid,
                 "'{}' is configured as a root, but is not signed by itself or may not sign certificates",
                 certificate->subject_text());
@@ -124,27 +184,33 @@ Result<void> Msp::State::CheckKey(const Certificate& leaf) const {
     return Fail(ErrorCode::kInvalid, "'{}' has an Ed25519 key; the channel needs capability V3_0 for it",
                 leaf.subject_text());
   }
-  if (version < MspVersion::kV3_0 || leaf.public_key().algorithm() != crypto::KeyAlgorithm::kOther) return {};
+  if (leaf.public_key().algorithm() != crypto::KeyAlgorithm::kOther) return {};
+  if (version < MspVersion::kV3_0 && leaf.has_rsa_key()) return {};
   return Fail(ErrorCode::kInvalid, "'{}' has neither an ECDSA nor an Ed25519 key", leaf.subject_text());
 }
 
-Result<void> Msp::State::CheckRevocation(const CertificateChain& chain, std::span<const RevocationList> lists) const {
+Result<void> Msp::State::CheckRevocation(const CertificateChain& chain) const {
   const Certificate& certificate = *chain[0];
   const Certificate& issuer = *chain[1];
   if (!issuer.subject_key_identifier()) {
     return Fail(ErrorCode::kInvalid, "'{}' has no Subject Key Identifier", issuer.subject_text());
   }
-  for (const RevocationList& list : lists) {
+  Result<void> doubt;
+  for (const RevocationList& list : revocation_lists) {
     if (!list.authority_key_identifier()) {
       return Fail(ErrorCode::kInvalid, "MSP {} has a revocation list without Authority Key Identifier", id);
     }
-    if (list.authority_key_identifier() == issuer.subject_key_identifier() && list.Lists(certificate.serial()) &&
-        list.CheckSignatureFrom(issuer)) {
+    if (list.authority_key_identifier() != issuer.subject_key_identifier() || !list.Lists(certificate.serial())) {
+      continue;
+    }
+    Result<void> is_signed = list.CheckSignatureFrom(issuer);
+    if (is_signed) {
       return Fail(ErrorCode::kDenied, "'{}' has been revoked by '{}'", certificate.subject_text(),
                   issuer.subject_text());
     }
+    if (is_signed.error().code == ErrorCode::kUnavailable) doubt = std::move(is_signed);
   }
-  return {};
+  return doubt;
 }
 
 Result<void> Msp::State::CheckOrganizationalUnits(const std::vector<OrganizationalUnit>& units) const {

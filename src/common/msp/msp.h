@@ -37,7 +37,8 @@ class Msp {
  public:
   struct State;  // It is defined in msp_state.h, for the files that implement this class.
 
-  // Checks the configuration and creates the MSP. An error names the offending field of FabricMSPConfig.
+  // Checks the configuration and creates the MSP, with the rules of the newest release of Fabric that loads it. An
+  // error is that of the newest release, and names the offending field of FabricMSPConfig.
   static base::Result<std::shared_ptr<const Msp>> Create(const ::msp::FabricMSPConfig& config, MspVersion version);
   // Creates an Idemix MSP from a serialised IdemixMSPConfig. If the issuer's key fails its check, no identity is valid.
   static std::shared_ptr<const Msp> CreateIdemix(std::string id, base::ByteView config, MspVersion version);
@@ -55,6 +56,9 @@ class Msp {
   // Returns a sentence for each part of the definition that an operator must know of: one that this program cannot
   // verify, or one that only older releases of Fabric load. The sentences do not name the MSP.
   const std::vector<std::string>& troubles() const;
+  // Returns kInvalid with the reason if the newest releases of Fabric refuse its certificates. A peer accepts such an
+  // MSP, but nothing may bring one into a channel.
+  base::Result<void> CheckLoadedByNewest() const;
 
   // Parses the PEM certificate of an identity and validates it. It fails if the certificate is malformed, cannot be
   // used with this MSP, or is signed with ECDSA and has no unique chain to a root. Success does not mean that the

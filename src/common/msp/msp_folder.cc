@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -382,7 +383,9 @@ Result<::msp::FabricMSPConfig> ReadMspDefinition(const MspFolder& folder, const 
   return FolderReader(folder, msp_id).Read();
 }
 
-Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version) {
+namespace {
+
+Result<LoadedMsp> LoadMspOfAnyRelease(const MspFolder& folder, const std::string& msp_id, MspVersion version) {
   FolderReader reader(folder, msp_id);
   GRAPEVINE_ASSIGN(const auto& config, reader.Read());
   auto msp = Msp::Create(config, version);
@@ -395,12 +398,21 @@ Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, Ms
                     : "config.yaml has no NodeOUs with Enable: true and an AdminOUIdentifier");
   }
   if (!msp) return std::unexpected(msp.error());
+  std::ranges::copy((*msp)->troubles(), std::back_inserter(reader.warnings()));
   return LoadedMsp{std::move(*msp), std::move(reader.warnings())};
+}
+
+}  // namespace
+
+Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version) {
+  GRAPEVINE_ASSIGN(auto&& loaded, LoadMspOfAnyRelease(folder, msp_id, version));
+  GRAPEVINE_TRY(loaded.msp->CheckLoadedByNewest());
+  return std::move(loaded);
 }
 
 Result<LocalMsp> LoadLocalMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version,
                               base::WallTime now, const KeyFinder& find_key) {
-  GRAPEVINE_ASSIGN(auto&& loaded, LoadMsp(folder, msp_id, version));
+  GRAPEVINE_ASSIGN(auto&& loaded, LoadMspOfAnyRelease(folder, msp_id, version));
   std::optional<base::WallTime> next_from;
   GRAPEVINE_ASSIGN(auto&& signer, ChooseSigner(folder, *loaded.msp, now, find_key, loaded.warnings, next_from));
   base::Bytes serialized(SerializeIdentity(msp_id, EncodePem("CERTIFICATE", signer.certificate().der())));

@@ -32,10 +32,11 @@ std::vector<std::string> FilesNamedIn(const std::string& config_yaml);
 
 struct LoadedMsp {
   MspPtr msp;
-  std::vector<std::string> warnings;  // files that were skipped, and why
+  std::vector<std::string> warnings;  // files that were skipped, and the MSP's troubles
 };
 
-// The MSP without a signer, as an organisation's administrator publishes it. Errors name the file.
+// The MSP without a signer, as an organisation's administrator publishes it, so the newest releases of
+// Fabric must load it. Errors name the file.
 base::Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version);
 
 // The MSP of a node with its own identity. Immutable; any thread.

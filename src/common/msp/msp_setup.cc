@@ -3,16 +3,17 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/error_cause.h"
-#include "msp/certificate_bundle.h"
+#include "crypto/ml_dsa.h"
 #include "msp/msp.h"
 #include "msp/msp_config.pb.h"
 #include "msp/msp_state.h"
-#include "msp/pem.h"
+#include "msp/tls_authorities.h"
 
 namespace grapevine::msp {
 namespace {
@@ -27,16 +28,18 @@ bool Contains(const std::vector<CertificatePtr>& certificates, const Certificate
 
 class Setup {
  public:
-  Setup(const ::msp::FabricMSPConfig& config, MspVersion version, Msp::State& state) : config_(config), state_(state) {
+  Setup(const ::msp::FabricMSPConfig& config, MspVersion version, GoRelease release, Msp::State& state)
+      : config_(config), state_(state) {
     state_.id = config.name();
     state_.version = version;
+    state_.release = release;
   }
 
   Result<void> Run() {
     using Step = Result<void> (Setup::*)();
-    for (const Step step : {&Setup::ReadHashes, &Setup::ReadAuthorities, &Setup::ReadRevocationLists,
-                            &Setup::CheckAuthorities, &Setup::ReadTlsAuthorities, &Setup::ReadOrganizationalUnits,
-                            &Setup::ReadNodeOus, &Setup::ReadAdministrators}) {
+    for (const Step step :
+         {&Setup::ReadHashes, &Setup::ReadAuthorities, &Setup::ReadRevocationLists, &Setup::CheckAuthorities,
+          &Setup::ReadOrganizationalUnits, &Setup::ReadNodeOus, &Setup::ReadAdministrators}) {
       GRAPEVINE_TRY((this->*step)());
     }
     return {};
@@ -46,7 +49,7 @@ class Setup {
   // Parsing takes most of the time, and a configuration often has one root in six places.
   Result<CertificatePtr> Parse(const std::string& pem) {
     if (const auto known = parsed_.find(pem); known != parsed_.end()) return known->second;
-    auto certificate = Certificate::FromPem(pem);
+    auto certificate = Certificate::FromPem(pem, state_.release);
     if (certificate) parsed_.emplace(pem, *certificate);
     return certificate;
   }
@@ -115,73 +118,34 @@ class Setup {
 
   Result<void> ReadRevocationLists() {
     for (int i = 0; i < config_.revocation_list_size(); ++i) {
-      auto list = RevocationList::Parse(config_.revocation_list(i));
+      auto list = RevocationList::Parse(config_.revocation_list(i), state_.release);
       if (!list) return base::Wrap(list.error(), "revocation_list[{}]", i);
       state_.revocation_lists.push_back(std::move(*list));
     }
     return {};
   }
 
-  // A certificate authority in `field` with its chain.
-  Result<void> CheckAuthority(const Certificate& authority, const Result<CertificateChain>& chain,
-                              const char* field) const {
-    if (!authority.is_ca()) {
-      return Fail(ErrorCode::kInvalid,
-                  "{}: '{}' is not a certificate authority; its basic constraints need the CA flag", field,
-                  authority.subject_text());
-    }
-    if (!authority.subject_key_identifier()) {
-      return Fail(ErrorCode::kInvalid, "{}: '{}' has no Subject Key Identifier; a certificate authority needs one",
-                  field, authority.subject_text());
-    }
-    if (!chain) return base::Wrap(chain.error(), "{}", field);
-    if (chain->size() == 1) return {};
-    if (auto good = state_.CheckRevocation(*chain, state_.revocation_lists); !good) {
-      return base::Wrap(good.error(), "{}", field);
-    }
-    return {};
+  // Remembers who has signed a configured certificate, if OpenSSL cannot verify that and only one answer is possible.
+  void NoteSigner(const std::vector<FoundChain>& chains) {
+    if (chains.size() != 1 || chains.front().unverified.empty()) return;
+    const CertificateChain& chain = chains.front().certificates;
+    if (state_.CheckRevocation(chain)) state_.known_signers.emplace(chain[0]->der(), chain[1]->public_key().spki_der());
   }
 
   Result<void> CheckAuthorities() {
     for (const CertificatePtr& root : state_.roots) {
-      GRAPEVINE_TRY(CheckAuthority(*root, state_.FindChain(root), "root_certs"));
+      const auto good = state_.CheckAuthority(*root, state_.ChainsOf(root));
+      if (!good) return base::Wrap(good.error(), "root_certs");
     }
     for (const CertificatePtr& intermediate : state_.intermediates) {
-      const auto chain = state_.FindChain(intermediate);
-      GRAPEVINE_TRY(CheckAuthority(*intermediate, chain, "intermediate_certs"));
-      for (std::size_t i = 1; i < chain->size(); ++i) state_.internal_authorities.insert((*chain)[i]->der());
+      const auto chains = state_.ChainsOf(intermediate);
+      const auto good = state_.CheckAuthority(*intermediate, chains);
+      if (!good) return base::Wrap(good.error(), "intermediate_certs");
+      NoteSigner(*chains);
+      if (chains->size() > 1) continue;  // No identity below it is certainly valid.
+      const CertificateChain& chain = chains->front().certificates;
+      for (std::size_t i = 1; i < chain.size(); ++i) state_.internal_authorities.insert(chain[i]->der());
     }
-    return {};
-  }
-
-  // Fabric checks only the first certificate of a TLS entry, but its connections trust all of them.
-  template <typename Field>
-  static void AddBundled(const Field& field, std::vector<CertificatePtr>& authorities) {
-    for (const std::string& pem : field) {
-      const auto first = DecodePem(pem);
-      for (CertificatePtr& further : ReadBundle(first ? first->rest : base::ByteView())) {
-        if (!Contains(authorities, *further)) authorities.push_back(std::move(further));
-      }
-    }
-  }
-
-  Result<void> ReadTlsAuthorities() {
-    GRAPEVINE_ASSIGN(auto&& roots, ParseCertificates(config_.tls_root_certs(), "tls_root_certs"));
-    GRAPEVINE_ASSIGN(auto&& intermediates,
-                     ParseCertificates(config_.tls_intermediate_certs(), "tls_intermediate_certs"));
-    const auto check = [&](const std::vector<CertificatePtr>& authorities, const char* field) -> Result<void> {
-      for (const CertificatePtr& authority : authorities) {
-        const auto chain = FindUniqueChain(authority, roots, intermediates);
-        GRAPEVINE_TRY(CheckAuthority(*authority, chain, field));
-      }
-      return {};
-    };
-    GRAPEVINE_TRY(check(roots, "tls_root_certs"));
-    GRAPEVINE_TRY(check(intermediates, "tls_intermediate_certs"));
-    AddBundled(config_.tls_root_certs(), roots);
-    AddBundled(config_.tls_intermediate_certs(), intermediates);
-    state_.tls_roots = std::move(roots);
-    state_.tls_intermediates = std::move(intermediates);
     return {};
   }
 
@@ -260,11 +224,14 @@ class Setup {
 
   Result<void> ReadAdministrators() {
     for (int i = 0; i < config_.admins_size(); ++i) {
-      auto certificate = Certificate::FromPem(config_.admins(i));
+      auto certificate = Certificate::FromPem(config_.admins(i), state_.release);
       if (!certificate) return base::Wrap(certificate.error(), "admins[{}]", i);
+      if (const auto chains = state_.ChainsOf(*certificate)) NoteSigner(*chains);
       auto identity = state_.MakeIdentity(*certificate);
       if (!identity) return base::Wrap(identity.error(), "admins[{}]", i);
-      if (auto good = CheckAdministrator(**identity); !good) return base::Wrap(good.error(), "admins[{}]", i);
+      const std::vector<IdentityPtr>& forms = (*identity)->possible_forms();
+      if (auto good = CheckAdministrator(forms.empty() ? **identity : *forms.front()); !good)
+        return base::Wrap(good.error(), "admins[{}]", i);
       state_.administrators.push_back((*identity)->certificate());
     }
     if (state_.version >= MspVersion::kV1_4_3 && state_.administrators.empty() &&
@@ -292,15 +259,67 @@ class Setup {
   std::map<std::string_view, std::string> certifiers_;
 };
 
+void NoteMlDsaKeys(Msp::State& state) {
+  if (crypto::HasMlDsa()) return;
+  const auto note = [&](const char* role, const Certificate& certificate, const char* consequence) {
+    if (certificate.ml_dsa_key() == nullptr) return;
+    state.troubles.push_back(fmt::format("the {} '{}' has an ML-DSA key, which this program's OpenSSL lacks, so {}; {}",
+                                         role, certificate.subject_text(), consequence, crypto::kMlDsaRemedy));
+  };
+  for (const auto* const authorities : {&state.roots, &state.intermediates}) {
+    for (const CertificatePtr& authority : *authorities) {
+      note("CA", *authority,
+           state.internal_authorities.contains(authority->der())
+               ? "the peer relies on the configuration for its signatures on other CAs"
+               : "the peer refuses its members, and stops validating where the signature of one would decide");
+    }
+  }
+  for (const CertificatePtr& administrator : state.administrators) {
+    note("administrator", *administrator, "the peer refuses it, and stops validating where its signature would decide");
+  }
+}
+
+// Fabric 3 demands an ECDSA key of a listed administrator, unless node OUs make it ask only for the OU.
+void NoteRsaAdministrators(Msp::State& state) {
+  if (state.node_ous_enabled && state.version >= MspVersion::kV1_4_3) return;
+  for (const CertificatePtr& administrator : state.administrators) {
+    if (!administrator->has_rsa_key()) continue;
+    state.troubles.push_back(
+        fmt::format("only Fabric 2 loads the administrator '{}', whose RSA key signs nothing. Remove it before you "
+                    "upgrade to Fabric 3",
+                    administrator->subject_text()));
+  }
+}
+
+// Tries the releases in turn, the newest first.
+Result<std::unique_ptr<Msp::State>> SetUpAsNewestThatLoads(const ::msp::FabricMSPConfig& config, MspVersion version) {
+  Result<void> newest;
+  for (const FabricBuild& build : kFabricBuilds) {
+    auto state = std::make_unique<Msp::State>();
+    const Result<void> done = Setup(config, version, build.go, *state).Run();
+    if (build.go == kNewestGo) newest = done;
+    if (!done) continue;
+    if (!newest) {
+      state->NoteRefusalOfNewest(
+          newest.error(),
+          fmt::format("only Fabric's releases up to {} load this definition, so their rules apply to its certificates",
+                      build.fabric));
+    }
+    return state;
+  }
+  return std::unexpected(newest.error());
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const Msp>> Msp::Create(const ::msp::FabricMSPConfig& config, MspVersion version) {
   if (config.name().empty()) return Fail(ErrorCode::kInvalid, "MSP configuration: name is empty; expected the MSP id");
-  auto state = std::make_unique<State>();
-  if (auto done = Setup(config, version, *state).Run(); !done) {
-    return base::Wrap(done.error(), "MSP {}", config.name());
-  }
-  return std::shared_ptr<const Msp>(new Msp(std::move(state)));
+  auto state = SetUpAsNewestThatLoads(config, version);
+  if (!state) return base::Wrap(state.error(), "MSP {}", config.name());
+  NoteMlDsaKeys(**state);
+  NoteRsaAdministrators(**state);
+  ReadTlsAuthorities(config, **state);
+  return std::shared_ptr<const Msp>(new Msp(std::move(*state)));
 }
 
 }  // namespace grapevine::msp

@@ -35,6 +35,8 @@ struct Msp::State {
   crypto::HashAlgorithm message_hash = crypto::HashAlgorithm::kSha256;
   const evp_md_st* identifier_hash = nullptr;
 
+  GoRelease release = kNewestGo;  // It reads and checks all certificates but those for TLS.
+
   // Sanitised, without duplicates.
   std::vector<CertificatePtr> roots;
   std::vector<CertificatePtr> intermediates;
@@ -43,18 +45,30 @@ struct Msp::State {
   std::vector<CertificatePtr> tls_intermediates;
   std::vector<RevocationList> revocation_lists;
   std::vector<CertificatePtr> administrators;
+  // Fabric loads a definition only if each of its certificates has a chain. If only one is possible, that tells who has
+  // made a signature that OpenSSL cannot verify.
+  KnownSigners known_signers{};
 
   std::multimap<std::string, std::string> organizational_units;  // name -> certifiers identifier
   bool node_ous_enabled = false;
   std::optional<NodeOu> client_ou, peer_ou, admin_ou, orderer_ou;
   std::string unknown_hash_family{};  // empty if `message_hash` is what the configuration names
   std::vector<std::string> troubles{};
+  base::Result<void> verdict_of_newest{};
   // An Idemix MSP has only this, its id, its version and its troubles.
   std::shared_ptr<const idemix::Organization> idemix_organization{};
 
-  base::Result<CertificateChain> FindChain(const CertificatePtr& certificate) const {
-    return FindUniqueChain(certificate, roots, intermediates);
+  // Notes that the newest releases of Fabric refuse the definition. `consequence` begins the trouble's sentence.
+  void NoteRefusalOfNewest(const base::Error& refusal, const std::string& consequence);
+
+  base::Result<std::vector<FoundChain>> ChainsOf(const CertificatePtr& certificate) const {
+    return FindChains(certificate, roots, intermediates, {.known_signers = &known_signers});
   }
+  // Returns the only chain, or the likeliest if OpenSSL cannot tell.
+  base::Result<CertificateChain> FindChain(const CertificatePtr& certificate) const;
+  // Checks a configured certificate authority, whose possible chains are `chains`.
+  base::Result<void> CheckAuthority(const Certificate& authority,
+                                    const base::Result<std::vector<FoundChain>>& chains) const;
   // Hash of the concatenated DER.
   std::string Identifier(std::span<const CertificatePtr> certificates) const;
 
@@ -64,12 +78,16 @@ struct Msp::State {
                                         const base::Result<CertificateChain>& chain) const;
   // The certificate with its sanitised form and what follows from it.
   base::Result<IdentityPtr> MakeIdentity(const CertificatePtr& certificate) const;
+  // Returns the identity that the certificate is if this is its chain.
+  base::Result<IdentityPtr> MakeIdentityWith(const CertificatePtr& certificate,
+                                             base::Result<CertificateChain> chain) const;
   // Checks that a certificate may be an identity and that its issuer may issue it. A certificate that fails has no OUs
   // either.
   base::Result<void> CheckIssuance(const Certificate& leaf, const base::Result<CertificateChain>& chain) const;
   base::Result<void> CheckKey(const Certificate& leaf) const;
-  // Whether a list names the first of `chain`, which has at least two.
-  base::Result<void> CheckRevocation(const CertificateChain& chain, std::span<const RevocationList> lists) const;
+  // Fails if a list names the first of `chain`, which has at least two. The error is kUnavailable if OpenSSL can verify
+  // none of those that do.
+  base::Result<void> CheckRevocation(const CertificateChain& chain) const;
   // The OUs that the MSP asks for, and those that make roles.
   base::Result<void> CheckOrganizationalUnits(const std::vector<OrganizationalUnit>& units) const;
   base::Result<void> CheckNodeOus(const std::vector<OrganizationalUnit>& units) const;

@@ -1,9 +1,10 @@
-// Revocation lists (RFC 5280, section 5), read as the function of Go 1.26 that Fabric calls reads them.
+// Revocation lists (RFC 5280, section 5), read as the function of Go that Fabric calls reads them.
 #include "msp/revocation_list.h"
 
 #include <utility>
 
 #include "crypto/der.h"
+#include "crypto/ml_dsa.h"
 #include "msp/certificate_signature.h"
 #include "msp/der_reader.h"
 #include "msp/pem.h"
@@ -24,17 +25,6 @@ struct ListFields {
   std::optional<ByteView> authority_key;  // the value of the first such extension
 };
 
-// A value of one of the simple types must be well-formed. Others may have any content.
-void CheckAttributeValue(DerReader& attribute) {
-  const unsigned char tag = DerReader(attribute).Any().tag;
-  if (IsTextTag(tag)) attribute.Text();
-  if (tag == kDerBoolean) attribute.Boolean();
-  if (tag == kDerInteger) attribute.Integer();
-  if (tag == kDerBitString) attribute.Bits();
-  if (tag == kDerOid) attribute.Oid();
-  if (tag == kDerUtcTime || tag == kDerGeneralizedTime) attribute.Time();
-}
-
 void ReadListContent(DerReader tbs, DerStatus& status, ListFields& fields) {
   constexpr ByteView kAuthorityKeyOid = "\x55\x1d\x23";
   if (tbs.Has(kDerInteger)) tbs.Integer();  // Any version will do.
@@ -44,7 +34,7 @@ void ReadListContent(DerReader tbs, DerStatus& status, ListFields& fields) {
     for (DerReader set = sets.Enter(kDerSet); set.More();) {
       DerReader attribute = set.Enter();
       attribute.Oid();
-      CheckAttributeValue(attribute);
+      attribute.AttributeValue();
     }
   }
   status.Begin("one of its times");
@@ -53,8 +43,7 @@ void ReadListContent(DerReader tbs, DerStatus& status, ListFields& fields) {
   status.Begin("one of its entries");
   for (DerReader entries = tbs.Has(kDerSequence) ? tbs.Enter() : tbs.Over({}); entries.More();) {
     DerReader entry = entries.Enter();
-    if (const ByteView serial = entry.BigInteger(); !IsNegativeInteger(serial))
-      fields.serials.insert(SerialText(serial));
+    fields.serials.insert(SerialText(entry.BigInteger()));
     entry.Time();
     if (!entry.Has(kDerSequence)) continue;
     for (DerReader extensions = entry.Enter(); extensions.More();) extensions.NextExtension();
@@ -67,9 +56,9 @@ void ReadListContent(DerReader tbs, DerStatus& status, ListFields& fields) {
   }
 }
 
-Result<ListFields> ReadListFields(ByteView der) {
+Result<ListFields> ReadListFields(ByteView der, GoRelease release) {
   ListFields fields;
-  DerStatus status{.dialect = DerDialect::kGeneral};
+  DerStatus status{.dialect = DerDialect::kGeneral, .release = release};
   DerReader input(der, status);
   DerReader outer = input.Enter();
   input.Require(!input.More());
@@ -109,11 +98,11 @@ struct RevocationList::Signed {
   std::string signature;
 };
 
-Result<RevocationList> RevocationList::Parse(ByteView bytes) {
+Result<RevocationList> RevocationList::Parse(ByteView bytes, GoRelease release) {
   // Bytes that are a list count as that list, even if PEM text stands inside them.
-  auto fields = ReadListFields(bytes);
+  auto fields = ReadListFields(bytes, release);
   const auto block = fields ? std::nullopt : DecodePem(bytes);
-  if (block) fields = ReadListFields(block->content);
+  if (block) fields = ReadListFields(block->content, release);
   if (!fields) return std::unexpected(fields.error());
   RevocationList list;
   list.signed_ =
@@ -124,7 +113,15 @@ Result<RevocationList> RevocationList::Parse(ByteView bytes) {
 }
 
 Result<void> RevocationList::CheckSignatureFrom(const Certificate& issuer) const {
-  if (signed_ != nullptr && IsSignedBy(issuer, signed_->algorithm, signed_->content, signed_->signature)) return {};
+  const SignatureVerdict verdict =
+      signed_ != nullptr ? VerifyIssuersSignature(issuer, signed_->algorithm, signed_->content, signed_->signature)
+                         : SignatureVerdict::kBad;
+  if (verdict == SignatureVerdict::kGood) return {};
+  if (verdict == SignatureVerdict::kUnknown) {
+    return Fail(ErrorCode::kUnavailable,
+                "this program's OpenSSL cannot verify the ML-DSA signature of '{}' on a revocation list; {}",
+                issuer.subject_text(), crypto::kMlDsaRemedy);
+  }
   return Fail(ErrorCode::kInvalid, "the revocation list is not signed by the key of '{}'", issuer.subject_text());
 }
 

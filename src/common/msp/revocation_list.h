@@ -17,13 +17,14 @@ namespace grapevine::msp {
 class RevocationList {
  public:
   // PEM or DER.
-  static base::Result<RevocationList> Parse(base::ByteView bytes);
+  static base::Result<RevocationList> Parse(base::ByteView bytes, GoRelease release = kNewestGo);
 
   // Empty if the extension has no key identifier, nothing if it is missing or malformed.
   const std::optional<std::string>& authority_key_identifier() const { return authority_key_identifier_; }
   // `serial` as Certificate::serial() gives it.
   bool Lists(const std::string& serial) const { return serials_.contains(serial); }
   const std::set<std::string>& serials() const { return serials_; }
+  // The error is kUnavailable if the signature may be good, but OpenSSL lacks ML-DSA.
   base::Result<void> CheckSignatureFrom(const Certificate& issuer) const;
 
  private:

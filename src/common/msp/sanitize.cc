@@ -38,7 +38,8 @@ base::Result<CertificatePtr> Sanitize(const CertificatePtr& certificate, const C
   }
   signature.s = std::move(*low);
   return Certificate::FromDer(
-      AssembleSigned(certificate->tbs(), certificate->signature_algorithm(), crypto::EncodeEcdsaSignature(signature)));
+      AssembleSigned(certificate->tbs(), certificate->signature_algorithm(), crypto::EncodeEcdsaSignature(signature)),
+      certificate->release());
 }
 
 std::string AssembleSigned(base::ByteView tbs, base::ByteView algorithm, base::ByteView signature) {

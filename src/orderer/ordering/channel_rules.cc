@@ -118,6 +118,17 @@ Result<msp::ChannelConfigPtr> ReadMembers(const std::string& channel, const ::co
   return msp::ChannelConfig::FromEnvelope(channel, envelope.SerializeAsString(), relatives);
 }
 
+// An update must not give the channel an MSP that the newest releases of Fabric refuse. One that it has may stay.
+Result<void> CheckNoMspBecomesOutdated(const msp::ChannelConfig& before, const msp::ChannelConfig& after) {
+  for (const auto& [id, msp] : after.msp_manager().msps()) {
+    const msp::Msp* const earlier = before.msp_manager().Find(id);
+    if (earlier == nullptr || earlier->CheckLoadedByNewest()) {
+      GRAPEVINE_TRY(msp->CheckLoadedByNewest());
+    }
+  }
+  return {};
+}
+
 std::vector<std::string> ConsentersOf(const ::common::ConfigGroup& group) {
   std::vector<std::string> certificates;
   const auto consensus = ValueOf<::orderer::ConsensusType>(group, kConsensusTypeValue);
@@ -153,6 +164,10 @@ Result<ChannelRulesPtr> MakeRules(const std::string& channel, ::common::Config t
   }
   auto config = ReadMembers(channel, rules->tree, previous);
   if (!config) return base::Wrap(config.error(), "initializing channelconfig failed");
+  if (const auto kept = previous != nullptr ? CheckNoMspBecomesOutdated(*previous->config, **config) : Result<void>();
+      !kept) {
+    return base::Wrap(kept.error(), "initializing channelconfig failed");
+  }
 
   rules->config = std::move(*config);
   rules->batch_size = *batch_size;

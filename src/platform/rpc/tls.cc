@@ -64,15 +64,32 @@ int NoPassPhrase(char* /*buffer*/, int /*size*/, int /*writing*/, void* /*data*/
 // An authority's renewed certificate may have another Subject Key Identifier for the same key than those issued before
 // name, or another key under the same name, which those do not tell apart that name no identifier: then the signature
 // decides. Whether it may sign is checked later. The certificates are const from OpenSSL 4 on.
-template <typename Certificate>
+template <bool kTrustsKeyIds, typename Certificate>
 int IsIssuer(X509_STORE_CTX* /*verification*/, Certificate* certificate, Certificate* issuer) {
   const int verdict = X509_check_issued(issuer, certificate);
   const bool fits = verdict == X509_V_OK || verdict == X509_V_ERR_KEYUSAGE_NO_CERTSIGN;
-  if (fits && X509_get0_authority_key_id(certificate) != nullptr) return 1;
+  if (kTrustsKeyIds && fits && X509_get0_authority_key_id(certificate) != nullptr) return 1;
   if (!fits && verdict != X509_V_ERR_AKID_SKID_MISMATCH) return 0;
   const bool is_signer = X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
   ERR_clear_error();
   return is_signer ? 1 : 0;
+}
+
+// Tells whether two authorities of one name have different keys, and no key identifiers that tell them apart. OpenSSL
+// tries only one issuer, so the authority of one organisation would then hide that of another.
+bool HasLookalikes(const STACK_OF(X509) * authorities) {
+  for (int i = 0; i < sk_X509_num(authorities); ++i) {
+    for (int j = 0; j < i; ++j) {
+      X509* const one = sk_X509_value(authorities, i);
+      X509* const other = sk_X509_value(authorities, j);
+      if (X509_subject_name_cmp(one, other) != 0) continue;
+      const ASN1_OCTET_STRING* const id = X509_get0_subject_key_id(one);
+      const ASN1_OCTET_STRING* const other_id = X509_get0_subject_key_id(other);
+      if (id != nullptr && other_id != nullptr && ASN1_OCTET_STRING_cmp(id, other_id) != 0) continue;
+      if (X509_PUBKEY_eq(X509_get_X509_PUBKEY(one), X509_get_X509_PUBKEY(other)) != 1) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -175,7 +192,11 @@ Result<std::shared_ptr<const TlsTrust>> TlsTrust::FromPem(const std::vector<std:
       crypto::Required(sk_X509_push(native->certificates.get(), certificate.release()));
     }
   }
-  X509_STORE_set_check_issued(native->store.get(), IsIssuer);
+  if (HasLookalikes(native->certificates.get())) {
+    X509_STORE_set_check_issued(native->store.get(), IsIssuer<false>);
+  } else {
+    X509_STORE_set_check_issued(native->store.get(), IsIssuer<true>);
+  }
   // Intermediates count as trusted in Fabric's pool.
   crypto::Required(X509_STORE_set_flags(native->store.get(), X509_V_FLAG_PARTIAL_CHAIN));
   ERR_clear_error();

@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "crypto/der.h"
+#include "crypto/ml_dsa.h"
 
 namespace grapevine::msp {
 namespace {
@@ -56,10 +57,45 @@ void AddExtensions(X509* certificate, X509* issuer, const CertificateSpec& spec)
   }
 }
 
+// A key of X25519, which never signs, takes the place of an ML-DSA key that OpenSSL cannot make.
+bool StandsForMlDsa(const EVP_PKEY* key) { return EVP_PKEY_get_base_id(key) == EVP_PKEY_X25519; }
+
+ASN1_OBJECT* MlDsa44() { return OBJ_txt2obj("2.16.840.1.101.3.4.3.17", 1); }
+
+void SetImitatedKey(X509* certificate, EVP_PKEY* key) {
+  constexpr std::size_t kKeySize = 1312;
+  auto* const bits = static_cast<unsigned char*>(OPENSSL_zalloc(kKeySize));
+  std::size_t size = kKeySize;
+  Require(EVP_PKEY_get_raw_public_key(key, bits, &size) == 1, "raw key");
+  X509_PUBKEY_set0_param(const_cast<X509_PUBKEY*>(X509_get_X509_PUBKEY(certificate)), MlDsa44(), V_ASN1_UNDEF, nullptr,
+                         bits, kKeySize);
+}
+
+// Replaces a signature that has just been made.
+void ImitateSignature(const ASN1_BIT_STRING* signature, const X509_ALGOR* algorithm) {
+  const std::string filler(2420, '\x01');
+  ASN1_STRING_set(const_cast<ASN1_BIT_STRING*>(signature), filler.data(), static_cast<int>(filler.size()));
+  X509_ALGOR_set0(const_cast<X509_ALGOR*>(algorithm), MlDsa44(), V_ASN1_UNDEF, nullptr);
+}
+
+const EVP_MD* DigestFor(const EVP_PKEY* key, const char* name) {
+  const bool has_digest = EVP_PKEY_is_a(key, "EC") == 1 || EVP_PKEY_is_a(key, "RSA") == 1;
+  return has_digest ? EVP_get_digestbyname(name) : nullptr;
+}
+
 // ECDSA signatures are random: signs until s is on the wanted side of half the order.
 void Sign(X509* certificate, EVP_PKEY* key, const CertificateSpec& spec) {
-  const bool ed25519 = EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519;
-  const EVP_MD* digest = ed25519 ? nullptr : EVP_get_digestbyname(spec.digest);
+  if (StandsForMlDsa(key)) {
+    Sign(certificate, MakeKey("ED25519").get(), spec);
+    const ASN1_BIT_STRING* signature = nullptr;
+    const X509_ALGOR* algorithm = nullptr;
+    X509_get0_signature(&signature, &algorithm, certificate);
+    ImitateSignature(signature, algorithm);
+    ImitateSignature(signature, X509_get0_tbs_sigalg(certificate));
+    Require(i2d_re_X509_tbs(certificate, nullptr) > 0, "encoding");
+    return;
+  }
+  const EVP_MD* digest = DigestFor(key, spec.digest);
   for (;;) {
     Require(X509_sign(certificate, key, digest) > 0, "signing");
     if (EVP_PKEY_get_base_id(key) != EVP_PKEY_EC) return;
@@ -88,7 +124,11 @@ TestIdentity Make(const TestIdentity* issuer, const CertificateSpec& spec, std::
   X509_set_issuer_name(x509.get(), X509_get_subject_name(parent));
   SetTime(X509_getm_notBefore(x509.get()), spec.not_before);
   SetTime(X509_getm_notAfter(x509.get()), spec.not_before + spec.lifetime);
-  X509_set_pubkey(x509.get(), key.get());
+  if (StandsForMlDsa(key.get())) {
+    SetImitatedKey(x509.get(), key.get());
+  } else {
+    X509_set_pubkey(x509.get(), key.get());
+  }
   AddExtensions(x509.get(), parent, spec);
   Sign(x509.get(), issuer == nullptr ? key.get() : issuer->key.get(), spec);
   return {std::move(key), x509};
@@ -115,8 +155,10 @@ std::shared_ptr<EVP_PKEY> MakeKey(const std::string& type) {
   EVP_PKEY* key = nullptr;
   if (type == "ED25519") {
     key = EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519");
-  } else if (type == "RSA") {
-    key = EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", std::size_t{2048});
+  } else if (type == "ML-DSA") {
+    key = EVP_PKEY_Q_keygen(nullptr, nullptr, crypto::HasMlDsa() ? "ML-DSA-44" : "X25519");
+  } else if (type.starts_with("RSA")) {
+    key = EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", std::size_t{type == "RSA" ? 2048U : 768U});
   } else {
     key = EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", type.c_str());
   }
@@ -166,7 +208,14 @@ std::string MakeRevocationList(const TestIdentity& authority, const TestIdentity
     X509_CRL_add_ext(crl.get(), extension, -1);
     X509_EXTENSION_free(extension);
   }
-  Require(X509_CRL_sign(crl.get(), signer.key.get(), EVP_sha256()) > 0, "signing a revocation list");
+  const auto key = StandsForMlDsa(signer.key.get()) ? MakeKey("ED25519") : signer.key;
+  Require(X509_CRL_sign(crl.get(), key.get(), DigestFor(key.get(), "SHA256")) > 0, "signing a revocation list");
+  if (key != signer.key) {
+    const ASN1_BIT_STRING* signature = nullptr;
+    const X509_ALGOR* algorithm = nullptr;
+    X509_CRL_get0_signature(crl.get(), &signature, &algorithm);
+    ImitateSignature(signature, algorithm);
+  }
   return ToPem([&](BIO* bio) { return PEM_write_bio_X509_CRL(bio, crl.get()); });
 }
 

@@ -40,7 +40,8 @@ struct TestIdentity {
   CertificatePtr certificate() const;
 };
 
-// `type` is P-256, P-384, ED25519 or RSA.
+// `type` is P-256, P-384, ED25519, RSA, RSA-768 or ML-DSA. If OpenSSL lacks ML-DSA, such a key and its signatures have
+// only the right identifier and size.
 std::shared_ptr<EVP_PKEY> MakeKey(const std::string& type = "P-256");
 TestIdentity MakeRoot(CertificateSpec spec, std::shared_ptr<EVP_PKEY> key = MakeKey());
 TestIdentity Issue(const TestIdentity& issuer, CertificateSpec spec, std::shared_ptr<EVP_PKEY> key = MakeKey());

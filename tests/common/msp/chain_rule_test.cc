@@ -175,7 +175,8 @@ TEST_F(ChainRule, IssuerMustBeAllowedToSignCertificates) {
   const TestIdentity signer = MakeRoot(CaSpecWith("signer", "keyUsage", "keyCertSign,cRLSign"));
   const TestIdentity other = MakeRoot(CaSpecWith("other", "keyUsage", "cRLSign"));
   EXPECT_EQ(Refusal(MakeMsp({signer}), Issue(signer, PeerSpec())), "");
-  const auto refused = Msp::Create(MakeMspConfig({other}), MspVersion::kV1_4_3);
+  EXPECT_THAT(Refusal(MakeMsp({other}), Issue(other, PeerSpec())), HasSubstr("may not sign certificates"));
+  const auto refused = MakeMsp({other})->CheckLoadedByNewest();
   ASSERT_FALSE(refused.has_value());
   EXPECT_THAT(refused.error().message, HasSubstr("may not sign certificates"));
   const TestIdentity below = Issue(signer, CaSpecWith("below", "keyUsage", "cRLSign"));

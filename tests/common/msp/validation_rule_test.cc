@@ -152,9 +152,6 @@ TEST_F(ValidationRule, AuthoritiesNeedTheCaFlagAndAKeyIdentifier) {
   EXPECT_THAT(SetupError(MakeMspConfig({MakeRoot(without_identifier)})),
               HasSubstr("root_certs: '/CN=no identifier' has no Subject Key Identifier"));
   EXPECT_THAT(SetupError(MakeMspConfig({})), HasSubstr("root_certs is empty"));
-  auto tls = MakeMspConfig({root_});
-  tls.add_tls_root_certs(MakeRoot(without_flag).pem());
-  EXPECT_THAT(SetupError(tls), HasSubstr("tls_root_certs: '/CN=no flag' is not a certificate authority"));
   auto broken = MakeMspConfig({root_});
   broken.add_root_certs("no PEM");
   EXPECT_THAT(SetupError(broken), HasSubstr("root_certs[1]: it has no PEM block"));

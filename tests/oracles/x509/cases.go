@@ -151,6 +151,8 @@ func (d dice) encodings() []*draft {
 			signed.children[4].children[d.IntN(2)], c.mutations = d.time(), 0
 		} else if d.oneIn(8) {
 			signed.children[5].children[d.IntN(2)].children[0].children[1], c.mutations = text(pick[byte](d, 0x0c, 0x12, 0x13, 0x14, 0x16, 0x1e), d.content()), 0
+		} else if d.oneIn(6) {
+			signed.children[pick(d, 3, 5, 5)].children[d.IntN(2)].children[0].children[1], c.mutations = d.element(), 0
 		} else if d.oneIn(4) {
 			signed.children[0] = group(0xa0, integer(d.IntN(3)))
 			signed.children = slices.Insert(signed.children, 7, d.several(2, func() *node { return text(pick[byte](d, 0x81, 0x82, 0x83, 5), d.content()) })...)
@@ -227,6 +229,7 @@ func (d dice) paths() []*draft {
 
 func (d dice) keyName() string {
 	return pick(d, "P-224 a", "P-256 a", "P-384 a", "P-521 a", "Ed25519 a", "RSA 1024 65537", "RSA 1025 3", "RSA 1041 65537", "RSA 1041 65537",
+		pick(d, "ML-DSA-44 a", "ML-DSA-65 a", "ML-DSA-87 a"),
 		pick(d, "RSA 1023 65537", "RSA 1024 1", "RSA 1024 2147483647", "RSA 1024 2147483659"))
 }
 

@@ -1,4 +1,4 @@
 module x509_oracle
 
 // This release also selects the defaults of GODEBUG, as it does in Fabric.
-go 1.26.4
+go 1.27.0

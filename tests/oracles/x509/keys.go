@@ -7,6 +7,7 @@ import (
 	"crypto/ed25519"
 	"crypto/elliptic"
 	_ "crypto/md5"
+	"crypto/mldsa"
 	_ "crypto/sha1"
 	"crypto/sha256"
 	"crypto/sha3"
@@ -18,7 +19,8 @@ import (
 )
 
 type key struct {
-	curve   string // the identifier of the curve of ec
+	id      string // the identifier of the curve of ec, or of the parameters of ml
+	ml      *mldsa.PrivateKey
 	ec      *ecdsa.PrivateKey
 	ed      ed25519.PrivateKey
 	n, e, d *big.Int
@@ -38,7 +40,7 @@ func primeFor(name string, bits int, e *big.Int) *big.Int {
 	return p
 }
 
-// keyNamed takes "P-256 TEXT" and the like, "Ed25519 TEXT", or "RSA BITS EXPONENT".
+// keyNamed takes "P-256 TEXT" and the like, "Ed25519 TEXT", "ML-DSA-44 TEXT" and the like, or "RSA BITS EXPONENT".
 func keyNamed(name string) *key {
 	if keys[name] != nil {
 		return keys[name]
@@ -48,6 +50,10 @@ func keyNamed(name string) *key {
 	switch kind := strings.Fields(name)[0]; kind {
 	case "Ed25519":
 		k.ed = ed25519.NewKeyFromSeed(derive(name, 32))
+	case "ML-DSA-44", "ML-DSA-65", "ML-DSA-87":
+		parameters := map[string]mldsa.Parameters{"ML-DSA-44": mldsa.MLDSA44(), "ML-DSA-65": mldsa.MLDSA65(), "ML-DSA-87": mldsa.MLDSA87()}[kind]
+		k.id = "2.16.840.1.101.3.4.3." + map[string]string{"ML-DSA-44": "17", "ML-DSA-65": "18", "ML-DSA-87": "19"}[kind]
+		k.ml = must(mldsa.NewPrivateKey(parameters, derive(name, 32)))
 	case "RSA":
 		var bits, e int
 		must(fmt.Sscanf(name, "RSA %d %d", &bits, &e))
@@ -57,7 +63,7 @@ func keyNamed(name string) *key {
 		k.d = new(big.Int).ModInverse(k.e, new(big.Int).Mul(p.SetBit(p, 0, 0), q.SetBit(q, 0, 0)))
 	default:
 		curve := map[string]elliptic.Curve{"P-224": elliptic.P224(), "P-256": elliptic.P256(), "P-384": elliptic.P384(), "P-521": elliptic.P521()}[kind]
-		k.curve = map[string]string{"P-224": "1.3.132.0.33", "P-256": "1.2.840.10045.3.1.7", "P-384": "1.3.132.0.34", "P-521": "1.3.132.0.35"}[kind]
+		k.id = map[string]string{"P-224": "1.3.132.0.33", "P-256": "1.2.840.10045.3.1.7", "P-384": "1.3.132.0.34", "P-521": "1.3.132.0.35"}[kind]
 		secret := derive(name, (curve.Params().BitSize+7)/8)
 		secret[0] = 0
 		k.ec = must(ecdsa.ParseRawPrivateKey(curve, secret))
@@ -68,9 +74,11 @@ func keyNamed(name string) *key {
 func (k *key) info(unusedBits uint) *node {
 	switch {
 	case k.ec != nil:
-		return sequence(sequence(oid("1.2.840.10045.2.1"), oid(k.curve)), bitString(must(k.ec.PublicKey.Bytes()), unusedBits))
+		return sequence(sequence(oid("1.2.840.10045.2.1"), oid(k.id)), bitString(must(k.ec.PublicKey.Bytes()), unusedBits))
 	case k.ed != nil:
 		return sequence(sequence(oid("1.3.101.112")), bitString(k.ed.Public().(ed25519.PublicKey), unusedBits))
+	case k.ml != nil:
+		return sequence(sequence(oid(k.id)), bitString(k.ml.PublicKey().Bytes(), unusedBits))
 	}
 	numbers := text(3, "\x00")
 	numbers.children = []*node{sequence(bigInteger(k.n), bigInteger(k.e))}
@@ -81,7 +89,7 @@ func (k *key) info(unusedBits uint) *node {
 func (d dice) foreignKeyInfo() *node {
 	return pick(d,
 		sequence(sequence(oid("1.2.840.10040.4.1"), sequence(integer(23), integer(11), integer(4))), bitString(integer(d.IntN(9)).encode(), 0)),
-		sequence(sequence(oid(pick(d, "1.3.101.110", "1.3.101.113", "1.2.840.113549.1.1.10", "1.2.3"))), bitString(derive("key", pick(d, 0, 32, 57)), 0)),
+		sequence(sequence(oid(pick(d, "1.3.101.110", "1.3.101.113", "1.2.840.113549.1.1.10", "2.16.840.1.101.3.4.3.17", "1.2.3"))), bitString(derive("key", pick(d, 0, 32, 57, 1312)), 0)),
 		sequence(sequence(oid("1.2.840.10045.2.1"), oid("1.3.132.0.10")), bitString(append([]byte{4}, derive("key", 64)...), 0)))
 }
 
@@ -107,6 +115,8 @@ func (d dice) algorithm(k *key, s scheme) *node {
 		return sequence(oid(ids.ecdsa))
 	case k.ed != nil:
 		return sequence(oid("1.3.101.112"))
+	case k.ml != nil:
+		return sequence(oid(pick(d, k.id, k.id, k.id, k.id, "2.16.840.1.101.3.4.3.18")))
 	case s.salt == 0 && s.hash == crypto.SHA1 && d.oneIn(2):
 		return sequence(oid("1.3.14.3.2.29"))
 	case s.salt == 0:
@@ -146,6 +156,8 @@ func (d dice) sign(k *key, s scheme, message []byte) *node {
 	switch {
 	case k.ed != nil:
 		signature = ed25519.Sign(k.ed, message)
+	case k.ml != nil:
+		signature = must(k.ml.SignDeterministic(message, &mldsa.Options{Context: pick(d, "", "", "", "", "other")}))
 	case k.ec != nil:
 		signature = must(k.ec.Sign(nil, s.digest(message), s.hash))
 		if !d.oneIn(20) {

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"crypto/ecdsa"
 	"crypto/ed25519"
+	"crypto/mldsa"
 	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/x509"
@@ -57,6 +58,8 @@ func describeKey(key any) string {
 		return fmt.Sprintf("ECDSA %s %x", key.Params().Name, sha256.Sum256(point))
 	case ed25519.PublicKey:
 		return fmt.Sprintf("Ed25519 %x", sha256.Sum256(key))
+	case *mldsa.PublicKey:
+		return key.Parameters().String()
 	case *rsa.PublicKey:
 		return "RSA"
 	}

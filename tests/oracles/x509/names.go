@@ -49,7 +49,11 @@ func (d dice) address(size int) string {
 	if size == 4 {
 		return last
 	}
-	return pick(d, "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff", strings.Repeat("\x00", 12), "\xfd"+strings.Repeat("\x00", 11)) + last
+	zeros := strings.Repeat("\x00", 10)
+	if d.oneIn(8) {
+		return zeros + "\xff\xff" + last // It is IPv4-mapped.
+	}
+	return pick(d, zeros+"\xff\xfe", zeros+"\x00\x00", "\xfd\x00"+zeros) + last
 }
 
 // The kinds are the tags of mailboxes, domains, URIs, addresses and directory names.
@@ -81,7 +85,7 @@ func (d dice) subtree(kind byte) *node {
 	case kind == 0x87:
 		size := pick(d, 4, 4, 16)
 		mask := make([]byte, size)
-		for bit := range max(0, 8*size-pick(d, 0, 7, 8, 15, 16, 24, 32, 48, 128)) {
+		for bit := range max(0, 8*size-pick(d, 0, 7, 8, 15, 16, 24, 32, 33, 48, 128)) {
 			mask[bit/8] |= 0x80 >> (bit % 8)
 		}
 		base = text(kind, d.address(size)+string(mask))

@@ -66,6 +66,12 @@ class RaftMetadata : public ::testing::Test, public OrderingWorld {
   const std::string& renewed_certificate = renewed.nodes.front().tls_certificate;
 };
 
+// Peers would accept it, but those of Fabric would not.
+TEST_F(RaftMetadata, ATlsCaThatFabricDoesNotLoadIsRefused) {
+  ASSERT_EQ(Join(channel.blocks.genesis()), kChannel);
+  EXPECT_THAT(Update({TlsRoots({own.tls_ca.certificate, certificate})}), HasSubstr("is not a certificate authority"));
+}
+
 TEST_F(RaftMetadata, ATlsCaIsReplacedInThreeStepsAndNotInOne) {
   ASSERT_EQ(Join(channel.blocks.genesis()), kChannel);
   EXPECT_THAT(

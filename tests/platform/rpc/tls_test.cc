@@ -186,7 +186,7 @@ TEST_F(Tls, HostThatNoCertificateCanNameIsNotDialled) {
 }
 
 // As renewed by a program that names the same key otherwise than the one before.
-std::string WithOtherKeyIdentifier(const testnet::Authority& authority) {
+std::string WithOtherKeyIdentifier(const testnet::Authority& authority, const std::string& id = "01:02:03") {
   const auto read = [](const std::string& text) { return BioPtr(BIO_new_mem_buf(text.data(), -1)); };
   const X509Ptr certificate(PEM_read_bio_X509(read(authority.certificate).get(), nullptr, nullptr, nullptr));
   const std::string key_text = authority.issuer.key.PrivatePem();
@@ -196,7 +196,7 @@ std::string WithOtherKeyIdentifier(const testnet::Authority& authority) {
   const int old = X509_get_ext_by_NID(native, NID_subject_key_identifier, -1);
   EXPECT_GE(old, 0);
   X509_EXTENSION_free(X509_delete_ext(native, old));
-  X509_EXTENSION* const added = X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_key_identifier, "01:02:03");
+  X509_EXTENSION* const added = X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_key_identifier, id.c_str());
   X509_add_ext(native, added, -1);
   X509_EXTENSION_free(added);
   EXPECT_GT(X509_sign(native, key.get(), EVP_sha256()), 0);
@@ -229,6 +229,27 @@ TEST_F(Tls, ARenewedAuthorityMayNameItsKeyOtherwise) {
   const auto strangers = TlsTrust::FromPem({WithOtherKeyIdentifier(others.organizations()[0].tls_ca)}).value();
   client.tls->trust = [strangers] { return strangers; };
   EXPECT_EQ(RefusedDial(client).code, ErrorCode::kDenied);
+}
+
+TEST_F(Tls, AnAuthorityDoesNotHideAnotherOfItsNameAndKeyIdentifier) {
+  const testnet::Network network({});
+  const testnet::Network others({.seed = 2});
+  const testnet::Authority& own = network.organizations()[0].tls_ca;
+  const std::string id = base::ToHex(own.issuer.key.Ski());
+  const std::string lookalike = WithOtherKeyIdentifier(others.organizations()[0].tls_ca, id);
+  const testnet::Member& peer = network.peer(0, 0);
+  const auto identity = TlsIdentity::FromPem(peer.tls_certificate, peer.tls_key.PrivatePem()).value();
+  const auto first = TlsTrust::FromPem({lookalike, own.certificate}).value();
+  const auto last = TlsTrust::FromPem({own.certificate, lookalike}).value();
+  ServerOptions server = SecureServer();
+  server.tls->identity = [identity] { return identity; };
+  server.tls->client_trust = [first] { return first; };
+  Serve(server);
+  ClientOptions client = SecureClient();
+  client.tls->identity = [identity] { return identity; };
+  client.tls->trust = [last] { return last; };
+  transport_ = Transport(client);
+  ExpectEcho(*Dial(*transport_, server_->address()));
 }
 
 TEST_F(Tls, BothSidesRefuseExpiredCertificates) {
