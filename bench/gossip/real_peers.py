@@ -26,7 +26,7 @@ START_TIMEOUT = 120
 OPERATIONS, CHAINCODE, GATE = 1, 2, 5  # These are offsets from a peer's port.
 CROSSING_TIME = 2  # A stream that loses a crossing is closed well within so many seconds.
 QUIET_AFTER = 20  # Grapevine's rounds are quiet so many seconds after the last change.
-DEATH = r": dead \(|: dead$|Closing connection to"  # The last text is Fabric's.
+DEATH = r": dead \(|: dead$|expireDeadMembers.* -> Entering"  # The last text is Fabric's, in 2.5 and in 3.1.
 Rows = dict[str, str]
 
 
@@ -296,6 +296,13 @@ def measure_consortia(options: argparse.Namespace, programs: list[Program]) -> l
     return [{f"living peers presumed dead in {options.watch} s, as {PEERS} organisations": str(n)} for n in deaths]
 
 
+def fabric_release(options: argparse.Namespace) -> str:
+    """Returns a name such as "Fabric 3.1.6"."""
+    printed = subprocess.run([options.fabric_bin / "peer", "version"], check=True, capture_output=True, text=True)
+    found = re.search(r"Version: v?(\S+)", printed.stdout)
+    return f"Fabric {found[1]}" if found else "Fabric"
+
+
 def positive(text: str) -> int:
     if int(text) < 1:
         raise argparse.ArgumentTypeError("must be at least 1")
@@ -339,7 +346,7 @@ def main() -> None:
         print("both: consortia", file=sys.stderr)
         for column, rows in zip(columns, measure_consortia(options, programs)):
             column.update(rows)
-    print(f"| {PEERS} real peers | Grapevine | Fabric |\n|---|---|---|")
+    print(f"| {PEERS} real peers | Grapevine | {fabric_release(options)} |\n|---|---|---|")
     for row in columns[0]:
         print(f"| {row} | {columns[0][row]} | {columns[1][row]} |")
 
