@@ -197,7 +197,7 @@ defining() {
   check "all definitions are listed" grep -x 'Name: second, Version: 1.0, Sequence: 1, Endorsement Plugin: escc, Validation Plugin: vscc' \
     <(quietly lifecycle chaincode querycommitted -C mychannel)
   [ -n "${FABRIC_2:-}" ] || check "false is printed, and no empty list of collections" \
-    test "$(quietly lifecycle chaincode querycommitted -C mychannel -n labcc -O json | grep -oE '"init_required": false|"collections"')" = '"init_required": false'
+    test "$(quietly lifecycle chaincode querycommitted -C mychannel -n labcc -O json | grep -oE '"init_required": false|"collections": [{][}]')" = '"init_required": false'
   refused 'query failed with status: 404 - namespace none is not defined' lifecycle chaincode querycommitted -C mychannel -n none
 }
 
