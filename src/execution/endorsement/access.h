@@ -19,10 +19,6 @@ std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resour
 // Checks signers that msp::AcceptedSigners has found in this configuration against the policy of a resource.
 base::Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
                                std::span<const msp::IdentityPtr> signers);
-inline base::Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource, const std::string&,
-                                      std::span<const msp::IdentityPtr> signers) {
-  return CheckAccess(config, resource, signers);
-}
 // These verify a request, against the policy of a resource or the one at a path, and return when the identity of its
 // signer expires. kDenied or kNotFound with the reason if it does not satisfy the policy.
 base::Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
