@@ -68,7 +68,7 @@ TEST(BlockEvents, Statuses) {
       {"start without type", [](Ask& ask) { ask.start = {}; }, {"NOT_FOUND", "end OK"}, {"NOT_FOUND", "end OK"}},
       {"start above", [](Ask& ask) { ask.start = Specified(5); }, {"NOT_FOUND", "end OK"}, {"NOT_FOUND", "end OK"}},
       {"next commit", [](Ask& ask) { ask.start = NextCommit(), ask.stop = Forever(); }, {}, {}},
-      {"stop without type", [](Ask& ask) { ask.stop = {}; }, {"block 3"}, {"filtered 3"}},
+      {"stop without type", [](Ask& ask) { ask.stop = {}; }, {"BAD_REQUEST", "end OK"}, {"BAD_REQUEST", "end OK"}},
       {"not ready",
        [](Ask& ask) {
          ask.stop = Specified(4);
