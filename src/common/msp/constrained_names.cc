@@ -80,7 +80,7 @@ class AddressRanges {
   }
 
  private:
-  // From Go 1.26 on, a mapped IPv4 address lies only in a range whose address is one too, and no other address does.
+  // Go 1.26 and later find a mapped IPv4 address only in a range whose address is one too, and no other address there.
   bool Has(ByteView range, ByteView address) const {
     if (release_ >= GoRelease::k1_26 && IsMappedAddress(StartOfRange(range)) != IsMappedAddress(address)) return false;
     for (std::size_t i = 0; i < address.size(); ++i) {
