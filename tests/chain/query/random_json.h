@@ -21,7 +21,7 @@ inline std::string RandomJsonText(base::Random& random) {
                 : OneTextOf(random, {R"(\u00e4)", R"(\u0308)",       R"(\u0323)", R"(\u0000)", R"(\u200b)", R"(\uffff)",
                                      R"(\ufffe)", R"(\ud83d\ude00)", R"(\u00df)", "ss",        " ",         "1",
                                      "l",         R"(\u00b7)",       R"(\u0438)", R"(\u0306)", R"(\u30ab)", R"(\u30fc)",
-                                     R"(\uac00)", R"(\u1100)",       R"(\u0e40)", R"(\u0e01)", "\xff"});
+                                     R"(\uac00)", R"(\u1100)",       R"(\u0e40)", R"(\u0e01)", R"(\ufffd)"});
   }
   return '"' + text + '"';
 }
