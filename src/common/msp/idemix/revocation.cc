@@ -67,7 +67,7 @@ base::Result<void> Revocation::Check(const EpochStatement& statement) const {
                          .Take());
   // The canonical form keeps a stranger from filling the set with other encodings of one signature.
   const crypto::Digest name = crypto::Sha256({digest.view(), *signature});
-  if (Knows(name)) return {};
+  if (good_.Read([&](const auto& good) { return good.contains(name); })) return {};
   if (!key_.VerifyDigest(*signature, digest)) {
     return base::Fail(base::ErrorCode::kDenied,
                       "the Idemix proof's epoch is not signed by the organisation's revocation key");
@@ -77,24 +77,19 @@ base::Result<void> Revocation::Check(const EpochStatement& statement) const {
 }
 
 std::size_t Revocation::remembered() const {
-  const std::scoped_lock lock(mutex_);
-  return good_.size();
-}
-
-bool Revocation::Knows(const crypto::Digest& statement) const {
-  const std::scoped_lock lock(mutex_);
-  return good_.contains(statement);
+  return good_.Read([](const auto& good) { return good.size(); });
 }
 
 // The digest picks which statement makes room. Dropping the oldest would miss every time if too many members take
 // turns.
 void Revocation::Remember(const crypto::Digest& statement) const {
-  const std::scoped_lock lock(mutex_);
-  if (good_.size() >= kMaxRemembered) {
-    const auto next = good_.lower_bound(statement);
-    good_.erase(next == good_.end() ? good_.begin() : next);
-  }
-  good_.insert(statement);
+  good_.Change([&](std::set<crypto::Digest>& good) {
+    if (good.size() >= kMaxRemembered) {
+      const auto next = good.lower_bound(statement);
+      good.erase(next == good.end() ? good.begin() : next);
+    }
+    good.insert(statement);
+  });
 }
 
 }  // namespace grapevine::msp::idemix

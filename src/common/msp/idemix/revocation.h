@@ -3,12 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <set>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "base/worker_shared.h"
 #include "crypto/hash.h"
 #include "crypto/keys.h"
 
@@ -24,7 +24,7 @@ struct EpochStatement {
   base::ByteView signature;
 };
 
-// Any thread may use it. All proofs of a member carry the same statement, so good ones are remembered.
+// Several workers may use it at once. All proofs of a member carry the same statement, so good ones are remembered.
 class Revocation {
  public:
   static constexpr std::size_t kMaxRemembered = 4096;
@@ -38,13 +38,11 @@ class Revocation {
   std::size_t remembered() const;
 
  private:
-  bool Knows(const crypto::Digest& statement) const;
   void Remember(const crypto::Digest& statement) const;
 
   crypto::PublicKey key_;
   std::int64_t epoch_;
-  mutable std::mutex mutex_;
-  mutable std::set<crypto::Digest> good_;
+  mutable base::WorkerShared<std::set<crypto::Digest>> good_;
 };
 
 }  // namespace grapevine::msp::idemix
