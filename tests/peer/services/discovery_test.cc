@@ -450,7 +450,7 @@ TEST(Discovery, DecodedRequestsWaitForMemoryAndGiveItBack) {
 }
 
 TEST(Discovery, LongResponsesTakeTurnsAtTheMemory) {
-  constexpr std::int64_t kMemory = 512 << 10;
+  constexpr std::int64_t kMemory = 1 << 20;
   constexpr int kCalls = 6;
   constexpr int kQueries = 100;
   DiscoveryWorld world;
@@ -460,6 +460,8 @@ TEST(Discovery, LongResponsesTakeTurnsAtTheMemory) {
                              {world.channels, world.members}, {.admission = &admission});
   discovery::Request request;
   request.mutable_authentication()->set_client_identity(world.user.SerializedIdentity().ToString());
+  // The peer comes to expect short responses, and so admits all calls at once.
+  for (int i = 0; i < 30; ++i) world.Ask(ForPeers());
   for (int i = 0; i < kQueries; ++i) *request.add_queries() = ForEndorsers({CallOf("basic")});
   std::vector<int> results;
   std::vector<base::Handle> calls(kCalls);
