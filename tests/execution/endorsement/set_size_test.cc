@@ -1,4 +1,4 @@
-// How a simulation counts its read-write set. The sizes follow the rules of Fabric 3.1.6.
+// How a simulation counts its read-write set. Fabric 3.1.6 counts the same sizes.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
