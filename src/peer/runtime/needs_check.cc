@@ -2,15 +2,19 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "datafolder/left_out_channels.h"
+#include "datafolder/stored_config.h"
 #include "datafolder/takeover/fabric_needs.h"
 #include "datafolder/takeover/fabric_snapshots.h"
 #include "datafolder/takeover/take_over_check.h"
 #include "launching/service_package.h"
+#include "ledger/block_files.h"
 #include "node/channels/declarations.h"
 #include "os/read_file.h"
 #include "runtime/real_peer.h"
@@ -69,6 +73,39 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
   if (channels.empty()) return findings;
   for (const node::UnmetNeed& need : node::FindUnmetNeeds(channels, ReadPeerAbilities(files, configuration, from))) {
     add(config::Severity::kWarning, need.channel, need.problem, need.remedy);
+  }
+  return findings;
+}
+
+config::ConfigFindings CheckOwnChannels(base::FileSystem& files, const config::Configuration& configuration,
+                                        std::uint64_t max_searched_bytes) {
+  const std::string& folder = configuration.data_folder;
+  const std::string chains = datafolder::ChainsFolder(folder);
+  config::ConfigFindings findings;
+  // The folder of a Fabric peer has no such file, and a peer refuses it anyway.
+  if (!files.OpenForRead(folder + "/grapevine/incarnation")) return findings;
+  std::size_t left_out = 0;
+  for (const std::string& channel : files.List(chains).value_or(std::vector<std::string>())) {
+    if (!datafolder::IsChannelName(channel)) continue;
+    const std::uint64_t bytes =
+        std::min(datafolder::BytesBelow(chains + "/" + channel), 2 * ledger::BlockFilesLimits().max_file_bytes);
+    if (bytes > max_searched_bytes) {
+      ++left_out;
+      continue;
+    }
+    max_searched_bytes -= bytes;
+    // The peer's start repairs a ledger that cannot be read, or says what it needs.
+    const auto config = datafolder::ReadStoredConfig(files, folder, channel);
+    if (!config) continue;
+    for (const std::string& trouble : (*config)->troubles()) {
+      findings.push_back({config::Severity::kWarning, "peer.fileSystemPath", folder,
+                          fmt::format("channel {}: {}", channel, trouble), node::kRemedyOfConfigTroubles});
+    }
+  }
+  if (left_out > 0) {
+    findings.push_back({config::Severity::kNote, "peer.fileSystemPath", folder,
+                        fmt::format("the configurations of {} large channels were not checked", left_out),
+                        "/troubles of the running peer checks them"});
   }
   return findings;
 }

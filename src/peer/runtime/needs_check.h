@@ -27,6 +27,11 @@ node::PeerAbilities ReadPeerAbilities(base::FileSystem& files, const config::Con
 config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::Configuration& configuration,
                                          std::uint64_t max_searched_bytes = kMaxSearchedBlockBytes);
 
+// Returns a warning for each trouble in the configurations of the peer's own channels. It only reads, blocks on the
+// disk, and leaves out channels once it may have read `max_searched_bytes`.
+config::ConfigFindings CheckOwnChannels(base::FileSystem& files, const config::Configuration& configuration,
+                                        std::uint64_t max_searched_bytes = kMaxSearchedBlockBytes);
+
 // Returns the list of a running peer. Call it on the peer's executor.
 std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer);
 

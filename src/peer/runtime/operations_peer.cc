@@ -87,6 +87,11 @@ std::vector<FailedCheck> CheckHealth(RealPeer& peer) {
     if (!status.agreement_trouble.empty()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.agreement_trouble});
     }
+    if (const msp::ChannelConfigPtr config = peer.FindConfig(name)) {
+      for (const std::string& trouble : config->troubles()) {
+        failed.push_back({.component = "channel", .reason = "channel " + name + ": " + trouble});
+      }
+    }
     if (const std::string rollback = peer.DescribeRollback(name); !rollback.empty()) {
       failed.push_back({.component = "endorser", .reason = "channel " + name + ": " + rollback});
     }

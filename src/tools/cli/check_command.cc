@@ -154,7 +154,9 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
   runtime::PosixFileSystem files;
   std::ranges::move(datafolder::CheckTakeOver(files, configuration), std::back_inserter(findings));
-  for (const ConfigFinding& need : CheckFabricChannels(files, configuration)) {
+  ConfigFindings needs = CheckFabricChannels(files, configuration);
+  std::ranges::move(runtime::CheckOwnChannels(files, configuration), std::back_inserter(needs));
+  for (const ConfigFinding& need : needs) {
     findings.emplace_back(need).rule = Printable(need.rule);  // It has names that other organisations chose.
   }
   std::ranges::move(datafolder::CheckCompression(files, configuration), std::back_inserter(findings));

@@ -8,11 +8,14 @@
 #include <fstream>
 
 #include "chaincode/definition.h"
+#include "common/configtx.pb.h"
+#include "common/policies.pb.h"
 #include "crypto/hash.h"
 #include "datafolder/takeover/preparation.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "runtime/fabric_import_world.h"
 #include "runtime/needs_check.h"
+#include "runtime/operations_peer.h"
 #include "state/memory_state.h"
 #include "support/whole_file.h"
 
@@ -85,7 +88,7 @@ TEST_F(ChannelNeedsTest, AnUnknownIdemixKeyIsNamedInAChainOfAnySizeUntilItIsTake
   UseChain("agreement/idemix-member-signs");
   EXPECT_THAT(Check(), IsEmpty());
   UseChainWithUnknownIdemixKey();
-  EXPECT_THAT(Check(), ElementsAre(HasSubstr("the Idemix key of 'Org3MSP' fails its check")));
+  EXPECT_THAT(Check(), ElementsAre(HasSubstr("MSP 'Org3MSP': its Idemix key fails its check")));
   files_.read.clear();
   EXPECT_THAT(Check(0), ElementsAre(HasSubstr("not its chaincodes"), HasSubstr("Idemix key")));
   EXPECT_FALSE(files_.read.contains("blockfile_000000"));
@@ -94,6 +97,24 @@ TEST_F(ChannelNeedsTest, AnUnknownIdemixKeyIsNamedInAChainOfAnySizeUntilItIsTake
   configuration_.validation.enabled = true;
   std::filesystem::create_directories(datafolder::ChainsFolder(configuration_.data_folder) + "/mychannel");
   EXPECT_THAT(Check(), IsEmpty());
+}
+
+TEST_F(ChannelNeedsTest, AConfigurationThatOnlyOlderReleasesLoadIsAppliedAndNamed) {
+  ::common::ConfigGroup channel = testnet::ChannelGroup(world_.network, world_.UnreachableChannel());
+  ::common::SignaturePolicyEnvelope negative;
+  negative.mutable_rule()->mutable_n_out_of()->set_n(-1);
+  ::common::Policy& policy = *(*channel.mutable_policies())["Odd"].mutable_policy();
+  policy.set_type(::common::Policy::SIGNATURE);
+  policy.set_value(negative.SerializeAsString());
+  const auto named = HasSubstr("channel mychannel: policy /Channel/Odd has a negative threshold");
+
+  const auto peer = world_.Start(world_.Options(0, 0, "own"));
+  ASSERT_TRUE(world_.Join(*peer, testnet::GenesisBlock("mychannel", channel, world_.loop.WallNow())));
+  EXPECT_THAT(CheckHealth(*peer), Contains(::testing::Field(&FailedCheck::reason, named)));
+  EXPECT_THAT(CheckOwnChannels(files_, peer->configuration()),
+              ElementsAre(::testing::Field(&config::ConfigFinding::rule, named)));
+  EXPECT_THAT(CheckOwnChannels(files_, peer->configuration(), 0),
+              ElementsAre(::testing::Field(&config::ConfigFinding::rule, HasSubstr("were not checked"))));
 }
 
 TEST_F(ChannelNeedsTest, TheOldLifecycleIsNamedAlsoAfterTheCapabilityIsRaised) {

@@ -111,7 +111,7 @@ std::uint64_t HeightOfFabricBlocks(base::FileSystem& files, const std::string& f
 
 Result<void> VisitFabricBlocks(base::FileSystem& files, const std::string& path,
                                const std::function<bool(const ledger::BlockView&)>& visit) {
-  GRAPEVINE_ASSIGN(auto&& file, files.OpenForRead(path));
+  GRAPEVINE_ASSIGN(auto&& file, ledger::OpenSettledBlockFile(files, path));
   ledger::RecordReader reader(std::move(file), 0, ledger::BlockFilesLimits().max_record_bytes,
                               ledger::RecordReader::kSingleBytes);
   for (;;) {

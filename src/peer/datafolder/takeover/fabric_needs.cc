@@ -7,6 +7,7 @@
 
 #include "committer/snapshot_reader.h"
 #include "datafolder/data_folder.h"
+#include "datafolder/stored_config.h"
 #include "datafolder/takeover/fabric_folder.h"
 #include "datafolder/takeover/fabric_snapshots.h"
 #include "ledger/block_files.h"
@@ -17,22 +18,6 @@
 
 namespace grapevine::datafolder {
 namespace {
-
-// Returns an empty string if the files begin after the newest configuration block.
-base::Result<std::string> ReadNewestFabricConfig(base::FileSystem& files, const std::vector<std::string>& paths) {
-  constexpr std::uint64_t kAnyBlock = UINT64_MAX;
-  std::string found;
-  std::uint64_t wanted = kAnyBlock;
-  for (auto path = paths.rbegin(); path != paths.rend() && found.empty(); ++path) {
-    const auto read = VisitFabricBlocks(files, *path, [&, last = wanted](const ledger::BlockView& block) {
-      if (ledger::IsConfigBlock(block)) found = ledger::SerializeBlock(block);
-      wanted = ledger::LastConfigNumber(block).value_or(kAnyBlock);
-      return block.header.number < last;
-    });
-    if (!read) return std::unexpected(read.error());
-  }
-  return found;
-}
 
 // Returns what the valid transactions of a block write to the namespaces of the two lifecycles.
 state::BlockChanges LifecycleChangesOf(const ledger::BlockView& block) {
@@ -63,10 +48,7 @@ base::Result<node::ChannelNeeds> ReadFabricNeeds(base::FileSystem& files, const 
                                                  const std::string& from, const std::string& channel,
                                                  bool with_chaincodes) {
   const std::string folder = ChainsFolder(from) + "/" + channel;
-  GRAPEVINE_ASSIGN(const auto& numbers, ledger::ListBlockFiles(files, folder));
-  std::vector<std::string> paths;
-  for (const std::uint64_t number : numbers) paths.push_back(ledger::BlockFilePath(folder, number));
-  GRAPEVINE_ASSIGN(const auto& block, ReadNewestFabricConfig(files, paths));
+  GRAPEVINE_ASSIGN(const auto& block, ReadNewestConfigBlock(files, folder));
   if (block.empty()) {
     GRAPEVINE_ASSIGN(const auto& snapshot, FindFabricSnapshot(files, from, channel, configuration.snapshots_folder));
     auto config = committer::ReadSnapshotConfig({.files = &files, .folder = snapshot.folder}, channel);
@@ -76,11 +58,13 @@ base::Result<node::ChannelNeeds> ReadFabricNeeds(base::FileSystem& files, const 
   auto config = msp::ChannelConfig::FromBlock(block);
   if (!config || !with_chaincodes) return node::ChannelNeeds{.config = std::move(config)};
   state::MemoryState lifecycles;
-  for (const std::string& path : paths) {
-    const auto read = VisitFabricBlocks(files, path, [&](const ledger::BlockView& next) {
-      lifecycles.Apply(LifecycleChangesOf(next));
-      return true;
-    });
+  GRAPEVINE_ASSIGN(const auto& numbers, ledger::ListBlockFiles(files, folder));
+  for (const std::uint64_t number : numbers) {
+    const auto read =
+        VisitFabricBlocks(files, ledger::BlockFilePath(folder, number), [&](const ledger::BlockView& next) {
+          lifecycles.Apply(LifecycleChangesOf(next));
+          return true;
+        });
     if (!read) return std::unexpected(read.error());
   }
   return node::ReadChannelNeeds(lifecycles, std::move(*config), configuration.organization);

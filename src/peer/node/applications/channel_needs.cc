@@ -51,14 +51,7 @@ struct NeedsComparison {
   }
 
   void CheckConfig(const msp::ChannelConfig& config) const {
-    for (const auto& [id, msp] : config.msp_manager().msps()) {
-      const auto usable = msp->CheckIssuerKey();
-      if (usable) continue;
-      Add(fmt::format(
-              "the Idemix key of '{}' fails its check ({}), so validation stops at its members' next transaction", id,
-              usable.error().message),
-          "keep a Fabric peer for this channel, unless they submit nothing");
-    }
+    for (const std::string& trouble : config.troubles()) Add(trouble, kRemedyOfConfigTroubles);
     if (HasCurrentLifecycle(config)) return;
     Add("without the application capability V2_0 there is only Fabric 1.4's lifecycle, so no chaincode is executed",
         "enable that capability, or let Fabric peers endorse");

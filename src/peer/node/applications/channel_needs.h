@@ -46,6 +46,9 @@ inline constexpr const char* kRemedyBeforeTakeOver =
     "start a peer that has the data, write the keys again, or run `grapevine privatedata accept-loss` after the "
     "take-over";
 
+// Each line of msp::ChannelConfig::troubles has its own remedy, and this follows it.
+inline constexpr const char* kRemedyOfConfigTroubles = "see docs/reference/fabric-releases.md#configurations";
+
 struct PeerAbilities {
   bool validates = true;
   chaincode::PackageList installed{};
