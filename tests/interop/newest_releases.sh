@@ -21,7 +21,7 @@ status=0 line=''
 mapfile -t references < <(grep -v '^#' "$interop/releases.txt")
 for reference in "${references[@]}"; do
   [ "$reference" = "${references[0]}" ] || line=${reference%.*}.
-  newest=$(grep "^${line//./\\.}" <<< "$published" | tail -n 1) ||
+  newest=$(grep "^${line//./\\.}[0-9]" <<< "$published" | tail -n 1) ||
     { echo "GitHub lists no release in the place of $reference" >&2; exit 1; }
   folder=$downloads/$newest
   mkdir -p "$folder/source"
