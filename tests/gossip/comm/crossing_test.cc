@@ -70,10 +70,10 @@ void NodeWithNode(std::uint64_t seed, base::Duration max_skew, bool choose, std:
   ASSERT_TRUE(small.presumed_dead.empty() && great.presumed_dead.empty());
 }
 
-// Only outcomes that the rules allow; and all of them, unless a quick run tries few seeds.
+// Only outcomes that the rules allow; and all of them, unless the run is limited to few seeds.
 void ExpectOutcomes(const std::set<std::string>& outcomes, const std::set<std::string>& listed) {
   for (const auto& outcome : outcomes) EXPECT_TRUE(listed.contains(outcome)) << outcome;
-  if (!testing::Quick()) {
+  if (constexpr std::size_t kEnoughSeeds = 300; testing::Seeds(kEnoughSeeds).size() >= kEnoughSeeds) {
     EXPECT_EQ(outcomes, listed);
   }
 }
