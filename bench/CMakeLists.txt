@@ -14,6 +14,8 @@ foreach(source ${bench_sources})
     endif()
   endforeach()
   target_link_libraries(${name} PRIVATE benchmark::benchmark grapevine_paths)
+  # The macro BENCHMARK uses __COUNTER__, of which clang warns as an extension.
+  target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
 endforeach()
 target_link_libraries(idemix_bench PRIVATE nlohmann_json::nlohmann_json)
 

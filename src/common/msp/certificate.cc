@@ -224,7 +224,7 @@ Result<void> Certificate::CheckSignatureFrom(const Certificate& issuer) const {
                 "SHA-384 or SHA-512, and for RSA-PSS a salt as long as the digest",
                 subject_text_);
   }
-  if ((algorithm.hash == "SHA1" && issuer.release_ > GoRelease::k1_17) || algorithm.hash == "MD5") {
+  if ((algorithm.hash == "SHA1" && issuer.release_ > GoRelease::kV1_17) || algorithm.hash == "MD5") {
     return Fail(ErrorCode::kInvalid, "'{}' is signed with {}; expected SHA-256, SHA-384, SHA-512 or Ed25519",
                 subject_text_, algorithm.hash);
   }

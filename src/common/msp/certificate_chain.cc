@@ -176,7 +176,7 @@ class ChainSearch {
                     certificate->subject_text());
       }
       const CertificateExtensions& extensions = chain.emplace_back(&Fields(*certificate))->extensions;
-      if (release_ >= GoRelease::k1_27 && IsDistrustedKey(crypto::Sha256(chain.back()->key.encoded).view())) {
+      if (release_ >= GoRelease::kV1_27 && IsDistrustedKey(crypto::Sha256(chain.back()->key.encoded).view())) {
         return Fail(ErrorCode::kInvalid, "'{}' has a key that Fabric distrusts", certificate->subject_text());
       }
       if (extensions.constraints) {
@@ -187,7 +187,7 @@ class ChainSearch {
         std::ranges::copy(extensions.names.*kind, std::back_inserter(below.*kind));
       }
     }
-    return release_ >= GoRelease::k1_24 ? CheckCertificatePolicies(chain) : Result<void>();
+    return release_ >= GoRelease::kV1_24 ? CheckCertificatePolicies(chain) : Result<void>();
   }
 
   std::span<const CertificatePtr> roots_;

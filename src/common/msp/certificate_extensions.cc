@@ -37,7 +37,7 @@ bool IsUriName(ByteView uri, GoRelease release) {
 }
 
 bool IsAddressName(ByteView address, GoRelease release) {
-  return (address.size() == 4 || address.size() == 16) && (release < GoRelease::k1_27 || !IsMappedAddress(address));
+  return (address.size() == 4 || address.size() == 16) && (release < GoRelease::kV1_27 || !IsMappedAddress(address));
 }
 
 // Tells whether `range` is an address with a mask in which no one follows a zero.
@@ -97,7 +97,7 @@ bool ReadExtendedKeyUsage(DerReader value, CertificateExtensions& out) {
   while (usages.More()) {
     const ByteView usage = usages.Oid();
     const bool is_gated = usage == kNetscapeGatedCrypto || usage == kMicrosoftGatedCrypto;
-    if (usage == kAnyUsage || usage == kServerAuthentication || (is_gated && value.release() == GoRelease::k1_16)) {
+    if (usage == kAnyUsage || usage == kServerAuthentication || (is_gated && value.release() == GoRelease::kV1_16)) {
       out.allows_server_authentication = true;
     }
   }
@@ -109,7 +109,7 @@ bool ReadBasicConstraints(DerReader value, CertificateExtensions& out) {
   out.is_ca = fields.Has(kDerBoolean) && fields.Boolean();
   const bool has_length = fields.Has(kDerInteger);
   out.path_length = has_length ? LimitUnlessNegative(fields.Integer()) : std::nullopt;
-  value.Require(!has_length || out.path_length || value.release() <= GoRelease::k1_24);
+  value.Require(!has_length || out.path_length || value.release() <= GoRelease::kV1_24);
   return true;
 }
 
@@ -143,7 +143,7 @@ bool ReadNameConstraints(DerReader value, CertificateExtensions& out) {
 }
 
 bool ReadDistributionPoints(DerReader value, CertificateExtensions& /*out*/) {
-  if (value.release() == GoRelease::k1_16) return true;  // It also reads relative names.
+  if (value.release() == GoRelease::kV1_16) return true;  // It also reads relative names.
   for (DerReader points = value.Enter(); points.More();) {
     DerReader point = points.Enter();
     if (!point.Has(ConstructedTag(0))) continue;
@@ -166,10 +166,10 @@ bool ReadCertificatePolicies(DerReader value, CertificateExtensions& out) {
   std::vector<ByteView>& policies = out.policy.policies;
   for (DerReader list = value.Enter(); list.More();) {
     DerReader policy = list.Enter();
-    policies.push_back(value.release() <= GoRelease::k1_18 ? policy.Oid() : policy.Content(kDerOid));
+    policies.push_back(value.release() <= GoRelease::kV1_18 ? policy.Oid() : policy.Content(kDerOid));
   }
   value.Require(std::ranges::all_of(policies, IsOid));
-  value.Require(value.release() <= GoRelease::k1_23 || !HasDuplicateViews(policies));
+  value.Require(value.release() <= GoRelease::kV1_23 || !HasDuplicateViews(policies));
   return true;
 }
 
@@ -199,7 +199,7 @@ struct KnownExtension {
   const char* name;
   bool (*read)(DerReader, CertificateExtensions&);
   bool may_be_critical = true;  // Up to Go 1.22 all may.
-  GoRelease since = GoRelease::k1_16;
+  GoRelease since = GoRelease::kV1_16;
 };
 
 constexpr KnownExtension kKnownExtensions[] = {
@@ -210,11 +210,11 @@ constexpr KnownExtension kKnownExtensions[] = {
     {"\x55\x1d\x1e", "a name constraint", ReadNameConstraints},
     {"\x55\x1d\x1f", "a CRL distribution point", ReadDistributionPoints},
     {"\x55\x1d\x20", "its list of policies, which must have each once,", ReadCertificatePolicies},
-    {"\x55\x1d\x21", "a policy mapping", ReadPolicyMappings, true, GoRelease::k1_24},
+    {"\x55\x1d\x21", "a policy mapping", ReadPolicyMappings, true, GoRelease::kV1_24},
     {"\x55\x1d\x23", "its authority key identifier, which must not be critical,", ReadAuthorityKeyId, false},
-    {"\x55\x1d\x24", "a policy constraint", ReadPolicyConstraints, true, GoRelease::k1_24},
+    {"\x55\x1d\x24", "a policy constraint", ReadPolicyConstraints, true, GoRelease::kV1_24},
     {"\x55\x1d\x25", "its extended key usage", ReadExtendedKeyUsage},
-    {"\x55\x1d\x36", "its extension inhibitAnyPolicy", ReadInhibitAnyPolicy, true, GoRelease::k1_24},
+    {"\x55\x1d\x36", "its extension inhibitAnyPolicy", ReadInhibitAnyPolicy, true, GoRelease::kV1_24},
     {"\x2b\x06\x01\x05\x05\x07\x01\x01", "its authority information access, which must not be critical,",
      ReadAuthorityAccess, false},
 };
@@ -228,13 +228,13 @@ CertificateExtensions ReadCertificateExtensions(ByteView list, DerStatus& status
   DerReader reader(list, status);
   while (reader.More()) oids.push_back(extensions.emplace_back(reader.NextExtension()).oid);
   status.Begin("its list of extensions, which must have each once,");
-  reader.Require(status.release <= GoRelease::k1_18 || !HasDuplicateViews(std::move(oids)));
+  reader.Require(status.release <= GoRelease::kV1_18 || !HasDuplicateViews(std::move(oids)));
   for (const Extension& extension : extensions) {
     const auto* const known = std::ranges::find(kKnownExtensions, extension.oid, &KnownExtension::oid);
     bool understood = false;
     if (known != std::end(kKnownExtensions) && status.release >= known->since) {
       status.Begin(known->name);
-      reader.Require(known->may_be_critical || !extension.critical || status.release <= GoRelease::k1_22);
+      reader.Require(known->may_be_critical || !extension.critical || status.release <= GoRelease::kV1_22);
       understood = known->read(reader.Over(extension.value), out);
     }
     if (extension.critical && !understood && out.unhandled_critical.empty()) out.unhandled_critical = extension.oid;

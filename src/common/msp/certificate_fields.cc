@@ -35,7 +35,7 @@ ByteView ReadDistinguishedName(DerReader& reader, Visit visit) {
       DerReader attribute = set.Enter();
       const ByteView type = attribute.Oid();
       auto text = attribute.AttributeValue();
-      reader.Require(text || reader.release() >= GoRelease::k1_27 || reader.release() == GoRelease::k1_16);
+      reader.Require(text || reader.release() >= GoRelease::kV1_27 || reader.release() == GoRelease::kV1_16);
       if (text) visit(type, std::move(*text));
     }
   }
@@ -66,7 +66,7 @@ SubjectKey ReadSubjectKey(DerReader& reader) {
     key.kind = KeyKind::kRsa;
     reader.Require(key.algorithm.parameters == kDerNullElement && ReadRsaKey(key.bits));
   } else if (const auto* const ml_dsa = crypto::FindMlDsa(key.algorithm.oid);
-             ml_dsa != nullptr && reader.release() >= GoRelease::k1_27) {
+             ml_dsa != nullptr && reader.release() >= GoRelease::kV1_27) {
     key.kind = KeyKind::kMlDsa;
     reader.Require(key.algorithm.parameters.empty() && key.bits.size() == ml_dsa->key_size);
   } else if (key.algorithm.oid == kDsaKeyOid) {
@@ -79,7 +79,7 @@ SubjectKey ReadSubjectKey(DerReader& reader) {
 
 // Go 1.16 has another parser, to which the version and the algorithm outside of what is signed mean nothing.
 void ReadSignedFields(DerReader tbs, DerStatus& status, CertificateFields& fields) {
-  const bool is_first_parser = status.release == GoRelease::k1_16;
+  const bool is_first_parser = status.release == GoRelease::kV1_16;
   status.Begin("its version");
   if (tbs.Has(ConstructedTag(0))) {
     DerReader version = tbs.Enter(ConstructedTag(0));
@@ -90,7 +90,7 @@ void ReadSignedFields(DerReader tbs, DerStatus& status, CertificateFields& field
   }
   status.Begin("its serial number, which must not be negative,");
   fields.serial = tbs.BigInteger();
-  tbs.Require(!IsNegativeInteger(fields.serial) || status.release <= GoRelease::k1_22);
+  tbs.Require(!IsNegativeInteger(fields.serial) || status.release <= GoRelease::kV1_22);
   status.Begin("its signature algorithm, which must be the same in both places,");
   DerReader(tbs).Algorithm();
   const ByteView outer_algorithm = std::exchange(fields.signature_algorithm, tbs.Element(kDerSequence).whole);

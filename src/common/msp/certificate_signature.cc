@@ -148,7 +148,7 @@ bool IsRsaSignature(const RsaKey& key, GoRelease release, const SignatureAlgorit
     return Number(Required(BN_bin2bn(OctetsOf(bytes), static_cast<int>(bytes.size()), nullptr)));
   };
   if (key.modulus.size() > kMaxRsaBits / 8 + 1 || (key.modulus.back() & 1) == 0) return false;
-  const bool has_limits = release >= GoRelease::k1_24;
+  const bool has_limits = release >= GoRelease::kV1_24;
   if (has_limits && (key.exponent < 3 || key.exponent % 2 == 0 || key.exponent > INT32_MAX)) return false;
   const Number modulus = number(key.modulus);
   const auto bits = static_cast<std::size_t>(BN_num_bits(modulus.get()));

@@ -59,7 +59,7 @@ class AddressRanges {
     for (const ByteView written : ranges) {
       if (written.size() != 2 * address_size) continue;
       std::string range(written);
-      for (std::size_t i = 0; i < address_size && release != GoRelease::k1_26; ++i) {
+      for (std::size_t i = 0; i < address_size && release != GoRelease::kV1_26; ++i) {
         range[i] = static_cast<char>(range[i] & range[address_size + i]);
       }
       ordered.insert(std::move(range));
@@ -82,7 +82,7 @@ class AddressRanges {
  private:
   // Go 1.26 and later find a mapped IPv4 address only in a range whose address is one too, and no other address there.
   bool Has(ByteView range, ByteView address) const {
-    if (release_ >= GoRelease::k1_26 && IsMappedAddress(StartOfRange(range)) != IsMappedAddress(address)) return false;
+    if (release_ >= GoRelease::kV1_26 && IsMappedAddress(StartOfRange(range)) != IsMappedAddress(address)) return false;
     for (std::size_t i = 0; i < address.size(); ++i) {
       if (((address[i] ^ range[i]) & range[address.size() + i]) != 0) return false;
     }
@@ -141,7 +141,7 @@ base::Result<void> CheckConstrainedNames(const GeneralNames& names, const NameCo
                                          GoRelease release) {
   if (names.empty()) return {};
   const Subtrees permitted(constraints.permitted, false, release);
-  const Subtrees excluded(constraints.excluded, release >= GoRelease::k1_26, release);
+  const Subtrees excluded(constraints.excluded, release >= GoRelease::kV1_26, release);
   // A kind of name without permitted subtrees is permitted everywhere.
   const auto check = [&](ByteView shown, const std::vector<ByteView>& of_kind,
                          const auto& covers) -> base::Result<void> {

@@ -74,7 +74,7 @@ std::optional<int> ZoneOffset(ByteView zone, GoRelease release) {
   const int sign = TakeOctet(zone) == '-' ? -1 : 1;
   const int hours = TakeDigitPair(zone);
   const int minutes = TakeDigitPair(zone);
-  const int max_hours = release >= GoRelease::k1_23 ? 24 : 99;
+  const int max_hours = release >= GoRelease::kV1_23 ? 24 : 99;
   if (hours < 0 || hours > max_hours || minutes < 0 || minutes > 59 || hours + minutes == 0) return std::nullopt;
   return sign * (hours * 3600 + minutes * 60);
 }
@@ -137,7 +137,7 @@ std::optional<std::string> DecodeBmpText(ByteView content, GoRelease release) {
     const unsigned unit = TakeCodeUnit(content);
     const bool is_surrogate = unit >= 0xd800 && unit <= 0xdfff;
     const bool is_character = !is_surrogate && (unit < 0xfdd0 || unit > 0xfdef) && unit < 0xfffe;
-    if (!is_character && release >= GoRelease::k1_25) return std::nullopt;
+    if (!is_character && release >= GoRelease::kV1_25) return std::nullopt;
     AppendCodePoint(is_surrogate ? JoinSurrogates(unit, content) : unit, text);
   }
   return text;
@@ -152,7 +152,7 @@ std::optional<std::string> DecodeDerText(const DerElement& element, GoRelease re
   const ByteView content = element.content;
   if (element.tag == kBmpStringTag) return DecodeBmpText(content, release);
   if (element.tag == kTeletexStringTag) {  // It counts as Latin-1 from Go 1.25 on.
-    if (release < GoRelease::k1_25) return std::string(content);
+    if (release < GoRelease::kV1_25) return std::string(content);
     std::string text;
     for (const char c : content) AppendCodePoint(static_cast<unsigned char>(c), text);
     return text;
@@ -266,7 +266,7 @@ std::optional<std::string> DerReader::AttributeValue() {
     Require(text.has_value());
     return text;
   }
-  if (element.tag == kDerBoolean && release() >= GoRelease::k1_24) typed.Boolean();
+  if (element.tag == kDerBoolean && release() >= GoRelease::kV1_24) typed.Boolean();
   if (element.tag == kDerInteger) typed.Integer();
   if (element.tag == kDerBitString) typed.Bits();
   if (element.tag == kDerOid) typed.Oid();

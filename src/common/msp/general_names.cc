@@ -98,7 +98,7 @@ std::optional<std::string> DecodeIpLiteral(ByteView host, GoRelease release) {
   const ByteView inside = host.substr(1, end - 1);
   const ByteView address = inside.substr(0, inside.find("%25"));
   const bool has_empty_zone = inside.substr(address.size()) == "%25";
-  if (release >= GoRelease::k1_25 && (!IsIpv6Text(address) || has_empty_zone)) return std::nullopt;
+  if (release >= GoRelease::kV1_25 && (!IsIpv6Text(address) || has_empty_zone)) return std::nullopt;
   if (!port.empty() && (port[0] != ':' || !HasOnlyDigits(port.substr(1)))) return std::nullopt;
   return DecodePercents(host, [](char c) { return c == ' ' || IsAlphanumericOr(c, kHostMarks); });
 }
@@ -108,7 +108,7 @@ std::optional<std::string> DecodeAuthority(ByteView scheme, ByteView authority, 
   const ByteView user = at == kNowhere ? ByteView() : authority.substr(0, at);
   const ByteView host = at == kNowhere ? authority : authority.substr(at + 1);
   if (!HasOnlyAlphanumericsOr(user, "-._~!$&'()*+,;=:@%") || !HasGoodPercents(user)) return std::nullopt;
-  const bool is_strict = release >= GoRelease::k1_26;
+  const bool is_strict = release >= GoRelease::kV1_26;
   if (!HasOnlyAlphanumericsOr(host, kHostMarks) || (is_strict && host.find('[', 1) != kNowhere)) return std::nullopt;
   if (host.starts_with('[')) return DecodeIpLiteral(host, release);
   // Other schemes than these may list several hosts, each with its port.
@@ -121,13 +121,13 @@ std::optional<std::string> DecodeAuthority(ByteView scheme, ByteView authority, 
 }  // namespace
 
 bool IsDomainName(ByteView name, GoRelease release) {
-  if (release <= GoRelease::k1_22 && name.size() > 1 && name.front() == '.') name.remove_prefix(1);
+  if (release <= GoRelease::kV1_22 && name.size() > 1 && name.front() == '.') name.remove_prefix(1);
   return !name.starts_with('.') && !name.ends_with('.') && !name.contains("..") &&
-         (release == GoRelease::k1_25 || std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; }));
+         (release == GoRelease::kV1_25 || std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; }));
 }
 
 bool IsDomainConstraint(ByteView constraint, GoRelease release) {
-  if (constraint == ".") return release <= GoRelease::k1_24;
+  if (constraint == ".") return release <= GoRelease::kV1_24;
   return IsDomainName(constraint.starts_with('.') ? constraint.substr(1) : constraint, release);
 }
 
@@ -156,7 +156,7 @@ bool IsIpv6Text(ByteView text) {
 std::optional<Mailbox> ParseMailbox(ByteView address, GoRelease release) {
   auto local = TakeLocalPart(address);
   if (!local || !address.starts_with('@') || !IsDomainName(address.substr(1), release)) return std::nullopt;
-  if (release >= GoRelease::k1_27 && address.substr(1).contains('@')) return std::nullopt;
+  if (release >= GoRelease::kV1_27 && address.substr(1).contains('@')) return std::nullopt;
   return Mailbox{std::move(*local), base::ToLower(address.substr(1))};
 }
 

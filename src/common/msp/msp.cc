@@ -155,7 +155,7 @@ Result<CertificatePtr> Msp::State::Sanitise(const CertificatePtr& certificate,
   if (!chain) return std::unexpected(chain.error());
   if (chain->size() < 2) {
     // Fabric 2.4 takes any CA for a root.
-    if (release <= GoRelease::k1_18 && certificate->is_ca()) return Sanitize(certificate, *certificate);
+    if (release <= GoRelease::kV1_18 && certificate->is_ca()) return Sanitize(certificate, *certificate);
     return Fail(ErrorCode::kInvalid,
                 "'{}' is configured as a root, but is not signed by itself or may not sign certificates",
                 certificate->subject_text());

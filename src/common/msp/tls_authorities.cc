@@ -40,7 +40,7 @@ void OfferTlsEntries(const FabricBuild& build, const Msp::State& state, std::vec
     if (certificate) (entry.is_root ? roots : intermediates).push_back(*certificate);
   }
   // Early releases of Fabric 2.4 ask their clock, whose time is not known any more.
-  const ChainOptions options{.ignores_time = build.go <= GoRelease::k1_18};
+  const ChainOptions options{.ignores_time = build.go <= GoRelease::kV1_18};
   for (std::size_t i = 0; i < entries.size(); ++i) {
     TlsEntry& entry = entries[i];
     if (entry.accepted != nullptr) continue;

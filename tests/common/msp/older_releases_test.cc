@@ -62,7 +62,7 @@ TEST_F(OlderReleases, AUsualMspHasTheNewestRulesAndNoTroubles) {
   EXPECT_TRUE(msp->CheckLoadedByNewest());
   const TestIdentity mapped = Issue(root_, With(Member(), "subjectAltName", "IP:::ffff:10.0.0.1"));
   const CertificatePtr remembered = mapped.certificate();
-  EXPECT_EQ(remembered->release(), GoRelease::k1_26);
+  EXPECT_EQ(remembered->release(), GoRelease::kV1_26);
   EXPECT_THAT(Refusal(msp, mapped), HasSubstr("IPv4-mapped"));
   EXPECT_THAT(Refusal(msp, Issue(root_, Member(-1))), HasSubstr("must not be negative"));
 }
