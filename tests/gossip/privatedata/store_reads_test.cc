@@ -16,6 +16,8 @@ using base::ByteView;
 using base::Result;
 using testing::DigestOf;
 using ::testing::HasSubstr;
+using testing::kChaincode;
+using testing::kCollection;
 using testing::PrivateTransaction;
 using testing::WriteSet;
 
