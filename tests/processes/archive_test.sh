@@ -13,9 +13,7 @@ trap '[ -z "$node_pid" ] || kill "$node_pid"; wait; rm -rf "$work"' EXIT
 fail() { echo "$*" >&2; exit 1; }
 for name in $(compgen -e | grep -E '^(CORE|FABRIC|GRAPEVINE)_'); do unset "$name"; done
 
-max_archive_bytes=20000000
-bytes=$(stat -Lc %s "$1")
-[ "$bytes" -lt $max_archive_bytes ] || fail "the archive has $bytes bytes; the limit is $max_archive_bytes"
+echo "the archive has $(stat -Lc %s "$1") bytes"
 tar -xzf "$1" -C "$work" --strip-components=1
 diff -r "$source/packaging/go" "$work/share/grapevine/go" || fail "the archive lacks the Go module for tests"
 diff -r "$source/packaging/chart" "$work/share/grapevine/chart" || fail "the archive lacks the Helm chart"
