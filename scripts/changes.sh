@@ -9,7 +9,7 @@ available() {
 }
 
 # This is the commit of the last release. Update it after each release.
-last_release_commit=746ad956
+last_release_commit=983a1ca7
 last_release() { available "$last_release_commit"; }
 
 # A branch is compared with its merge base with main, and main with its state before its last merge. If no file differs

@@ -192,6 +192,32 @@ closed-on-mondays
 END
 done
 
+# The prices of the car and of one lot are purged.
+cat > "$work/read.sh" <<'END'
+set -e
+grapevine state list assets --collection prices > listed
+grapevine chaincode query assets get bicycle
+grep -v '^L' listed
+awk '/^L/ { ++lots; sum += $NF } END { print lots, "lots, sum", sum }' listed
+END
+for origin in project backup; do
+  read_project 12 $origin
+  diff -u - answers <<'END'
+{"id":"bicycle","owner":"Eve"}
+bicycle	270
+boat	4100
+299 lots, sum 74743
+END
+done
+cd ../fork
+grapevine dev --folder . --couchdb -c bread --chaincode "assets=$chaincode" --run 'sh ../../read.sh' > answers
+diff -u - answers <<'END'
+{"id":"bicycle","owner":"Zoe"}
+bicycle	270
+boat	4100
+299 lots, sum 74743
+END
+
 # The peer's history is read from its sealed block files.
 cd "$work/8"
 export FABRIC_CFG_PATH=$PWD
