@@ -44,11 +44,10 @@ CommitHashLog::CommitHashLog(const ledger::BlockReader& blocks, const state::Sta
                              std::uint64_t snapshot_block)
     : blocks_(blocks), store_(store), path_(blocks.folder() + "/" + kCommitHashesFile), first_(snapshot_block + 1) {}
 
-Result<void> CommitHashLog::Open(std::uint64_t ledger_height, const std::stop_token& stop) {
+Result<void> CommitHashLog::Open(const std::stop_token& stop) {
   GRAPEVINE_ASSIGN(const auto& savepoint, store_.ReadSavepoint());
-  const std::uint64_t height = std::min(savepoint ? savepoint->block + 1 : 0, ledger_height);
+  const std::uint64_t height = savepoint ? savepoint->block + 1 : 0;
   GRAPEVINE_ASSIGN(checked_end_, ReadEnd());
-  DropFrom(ledger_height);
   if (const std::uint64_t shared_end = std::min(height, checked_end_); shared_end > first_) {
     GRAPEVINE_ASSIGN(const auto& verdict, store_.VerdictOf(shared_end - 1));
     const auto recorded = ReadHash(shared_end - 1).value_or(std::nullopt);
@@ -72,7 +71,8 @@ Result<void> CommitHashLog::Check(const std::string& channel, std::uint64_t bloc
   }
   return base::Fail(
       ErrorCode::kInvalid,
-      "block {} now has the commit hash {}, but had {} before this restore or rebuild. To keep the earlier result, "
+      "block {} now has the commit hash {}, but had {} before this restore, rollback or rebuild. To keep the earlier "
+      "result, "
       "start the release and the ledger.state.stateDatabase that computed it. To take the new one, stop the peer and "
       "run `grapevine node rebuild-dbs --accept-changes {}` (docs/operate/disputes.md#a-restore-or-rebuild-that-stops)",
       block, base::ToHex(commit_hash), base::ToHex(*recorded), channel);
@@ -122,13 +122,13 @@ void CommitHashLog::Sync() const {
   if (file && (*file)->Sync()) std::ignore = blocks_.files().SyncFolder(blocks_.folder());
 }
 
-void RecordCommitHashes(StateFolder& folder, const ledger::BlockReader& blocks, std::uint64_t ledger_height) {
+void RecordCommitHashes(StateFolder& folder, const ledger::BlockReader& blocks) {
   const auto snapshot = folder.snapshot();
   const auto beginning = snapshot ? ReadSnapshotInfo(*snapshot) : SnapshotInfo();
   const auto index = folder.Open();
   if (!beginning || !index) return;
   const state::StateStore store(**index);
-  std::ignore = CommitHashLog(blocks, store, beginning->last_block).Open(ledger_height);
+  std::ignore = CommitHashLog(blocks, store, beginning->last_block).Open();
 }
 
 }  // namespace grapevine::committer

@@ -30,9 +30,9 @@ class CommitHashLog {
   // `snapshot_block` is the last block of the snapshot with which the state begins, or 0. The store must outlive this.
   CommitHashLog(const ledger::BlockReader& blocks, const state::StateStore& store, std::uint64_t snapshot_block);
 
-  // Makes the file agree with the state, and drops the entries of blocks from `ledger_height` on. Call it first. It
-  // fails if the file or the state cannot be examined.
-  base::Result<void> Open(std::uint64_t ledger_height, const std::stop_token& stop = {});
+  // Makes the file agree with the state. Entries beyond the ledger's end stay, because their blocks will be fetched
+  // again. Call it first. It fails if the file or the state cannot be examined.
+  base::Result<void> Open(const std::stop_token& stop = {});
   // Fails with kInvalid if the block once had another hash, unless other peers have outvoted that result.
   base::Result<void> Check(const std::string& channel, std::uint64_t block, base::ByteView commit_hash);
   // Appends the entries that are missing below `height`, which the state has reached. It does not sync them.
@@ -53,6 +53,6 @@ class CommitHashLog {
 
 // Records the hashes of a state that is about to be removed, as far as it can be read. The peer that has built it may
 // have been of a release without this record.
-void RecordCommitHashes(StateFolder& folder, const ledger::BlockReader& blocks, std::uint64_t ledger_height);
+void RecordCommitHashes(StateFolder& folder, const ledger::BlockReader& blocks);
 
 }  // namespace grapevine::committer

@@ -70,7 +70,7 @@ void Committer::Open() {
         RestoringFolder restoring(*folder, blocks);
         GRAPEVINE_ASSIGN(auto&& builder,
                          StateBuilder::Open(restoring, blocks, height, channel, database, stop, relative));
-        GRAPEVINE_TRY(builder->KeepCommitHashes(height, stop));
+        GRAPEVINE_TRY(builder->KeepCommitHashes(stop));
         const bool is_passed = restoring.limit() < std::max(builder->chain().height, builder->trusted_height());
         GRAPEVINE_TRY(is_passed ? WriteShownLimit(blocks, kNoShownLimit) : Result<void>());
         auto frozen = builder->Freeze();

@@ -268,10 +268,10 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
   chain_.definitions = std::make_shared<const DefinitionsVersion>();
 }
 
-Result<void> StateBuilder::KeepCommitHashes(std::uint64_t ledger_height, const std::stop_token& stop) {
+Result<void> StateBuilder::KeepCommitHashes(const std::stop_token& stop) {
   const std::uint64_t snapshot_block = state_->beginning ? state_->beginning->last_block : 0;
   hashes_ = std::make_shared<CommitHashLog>(blocks_, state_->store, snapshot_block);
-  return hashes_->Open(ledger_height, stop);
+  return hashes_->Open(stop);
 }
 
 Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t height) const {

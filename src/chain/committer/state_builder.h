@@ -65,7 +65,7 @@ class StateBuilder {
 
   // Records the commit hashes beside the blocks from now on, and refuses a block that had another one (CommitHashLog).
   // Call it before Validate.
-  base::Result<void> KeepCommitHashes(std::uint64_t ledger_height, const std::stop_token& stop);
+  base::Result<void> KeepCommitHashes(const std::stop_token& stop);
 
   struct CommittedBlock {
     std::uint64_t number = 0;

@@ -200,7 +200,7 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   }
   if (!sound) return base::Wrap(sound.error(), "channel '{}' is not rolled back", channel);
   GRAPEVINE_TRY(RevisitPrivateData(channel));
-  committer::RecordCommitHashes(state(channel), reader, last_block + 1);
+  committer::RecordCommitHashes(state(channel), reader);
   GRAPEVINE_ASSIGN(const auto& before, ResetHeight(channel));
   const std::uint64_t validated = blocks.is_damaged ? HeightOfStoredState(state(channel)) : 0;
   auto done = ledger::WriteFileOnce(files_, LedgerFolder(channel), kResetHeightFile,
@@ -347,7 +347,7 @@ Result<void> DataFolder::RemoveDatabases(const std::vector<std::string>& changin
     } else {
       const ledger::BlockReader reader(
           files_, *index_, {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
-      committer::RecordCommitHashes(state(channel), reader, UINT64_MAX);
+      committer::RecordCommitHashes(state(channel), reader);
     }
     GRAPEVINE_TRY(state(channel).Remove());
     GRAPEVINE_TRY(ForgetIndex(channel));

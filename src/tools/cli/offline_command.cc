@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cli/subcommands.h"
+#include "committer/trusted_blocks.h"
 #include "datafolder/data_folder.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "os/folder_owner.h"
@@ -44,6 +45,18 @@ struct OfflineCommand {
   std::string done;  // {} stands for the channel, {1} for the block
 };
 
+// The trust stays, because the Fabric peer's blocks may need rules or plugins that this program lacks.
+void WarnOfTrustedBlocks(base::FileSystem& files, const datafolder::DataFolder& data, const std::string& channel,
+                         std::vector<std::string>& warnings) {
+  const std::string note = data.LedgerFolder(channel) + "/" + committer::kTrustedBlocksNote;
+  const std::uint64_t height = committer::ReadNotedTrust(files, note).value_or(0).value_or(0);
+  if (height == 0) return;
+  warnings.push_back(
+      fmt::format("channel {}: the blocks below {} keep the Fabric peer's validation codes; if the difference begins "
+                  "among them, also remove '{}' before you start the peer",
+                  channel, height, note));
+}
+
 Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& options,
                           std::vector<std::string>& warnings) {
   if (command.has_channel && options.channel.empty()) return Fail(ErrorCode::kInvalid, "Must supply channel ID");
@@ -69,7 +82,9 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
       return !removed && removed.error().code == ErrorCode::kNotFound ? Result<void>() : removed;
     }
   }
-  return command.change(**data, options);
+  GRAPEVINE_TRY(command.change(**data, options));
+  for (const std::string& channel : options.changing) WarnOfTrustedBlocks(files, **data, channel, warnings);
+  return {};
 }
 
 std::vector<OfflineCommand> OfflineCommands() {

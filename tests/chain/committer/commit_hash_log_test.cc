@@ -137,14 +137,15 @@ TEST_F(CommitHashLogTest, FollowsAStateThatWasRebuiltWithoutIt) {
   EXPECT_TRUE(ReadLog() == current);
 }
 
-TEST_F(CommitHashLogTest, ForgetsBlocksThatTheLedgerNoLongerHas) {
-  const std::string outdated = ReadLog();
+// A rollback, a reset or a damaged file makes the peer fetch its blocks again.
+TEST_F(CommitHashLogTest, OutlastsTheBlocks) {
+  const std::string recorded = ReadLog();
   world_.RemoveLedger();
-  ASSERT_TRUE(world_.disk.OpenForAppend(path_).value()->Append(outdated));
+  ASSERT_TRUE(world_.disk.OpenForAppend(path_).value()->Append(recorded));
   StartWithoutState();
   world_.CommitAll();
   world_.Run();
-  ExpectWholeChain();
+  ExpectStopAt(kFirstDifference);
 }
 
 }  // namespace

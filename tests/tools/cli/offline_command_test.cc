@@ -225,6 +225,25 @@ TEST_F(OfflineCommandTest, ARebuildKeepsTheCommitHashesUnlessChangesAreAccepted)
   EXPECT_FALSE(fs::exists(hashes));
 }
 
+TEST_F(OfflineCommandTest, AResetKeepsTheCommitHashesOfAllBlocks) {
+  Follow("state");
+  Stop();
+  const std::string recorded = ContentOf(Ledger() / "grapevine_commit_hashes");
+  fs::remove(Ledger() / "grapevine_commit_hashes");
+  EXPECT_EQ(Change({"reset"}).status, 0);
+  Start("peer");
+  EXPECT_TRUE(ContentOf(Ledger() / "grapevine_commit_hashes") == recorded);
+}
+
+TEST_F(OfflineCommandTest, AcceptingChangesNamesTheBlocksThatKeepTheirCodes) {
+  Follow("state");
+  Stop();
+  EXPECT_EQ(Change({"rebuild-dbs", "--accept-changes", "mychannel"}).err, "");
+  std::ofstream(Ledger() / "grapevine_trusted_blocks") << "5 hash\n";
+  EXPECT_THAT(Change({"rebuild-dbs", "--accept-changes", "mychannel"}).err,
+              HasSubstr("channel mychannel: the blocks below 5 keep the Fabric peer's validation codes"));
+}
+
 TEST_F(OfflineCommandTest, WrongArguments) {
   Start("peer");
   Stop();
