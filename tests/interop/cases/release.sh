@@ -52,7 +52,6 @@ compare_codes() {
   # shellcheck disable=SC2154 # run.sh sets it.
   local release=${fabric_version#v} options=()
   [[ $release != 2.* ]] || options+=(-older)
-  if grep -qxF "$release" "$INTEROP/releases.txt"; then options+=(-reference); fi
   "$WORK/sender" "${options[@]}" ${COUCHDB:+-couchdb} -only "${INPUTS:-}" -crypto "$CRYPTO" -idemix "$INTEROP/../data/idemix" \
     -channel "$CHANNEL" -orderer "$ORDERER" -fabric "127.0.0.1:$(port_of $RELEASE_PEER)" \
     -grapevine "127.0.0.1:$(port_of $RELEASE_NODE)" -operations "$(ops $RELEASE_NODE)" 2> "$LOGS/sender.log" ||

@@ -22,7 +22,6 @@ var (
 	grapevineAddress = flag.String("grapevine", "", "the Grapevine peer's address")
 	operations       = flag.String("operations", "", "the address of the Grapevine peer's operations endpoint")
 	isOlderLine      = flag.Bool("older", false, "the orderer and the Fabric peer are of the line 2.5")
-	isReference      = flag.Bool("reference", false, "they are of a release in releases.txt")
 	hasCouchDB       = flag.Bool("couchdb", false, "both peers have the state database CouchDB")
 	only             = flag.String("only", "", "send only the inputs whose names match")
 )
@@ -38,8 +37,8 @@ type input struct {
 }
 
 const (
-	refused = "refused" // The orderer refuses the transaction or the configuration.
-	noCode  = "no code" // The peer gives no validated block.
+	refused = "refused"  // The orderer refuses the transaction or the configuration.
+	notSent = "not sent" // The input concerns a rule of the newest line only.
 )
 
 // An outcome has what each peer made of an input.
@@ -59,19 +58,13 @@ func (i input) expected() outcome {
 	case i.older == refused || i.codes == refused:
 		// The orderer decides what the peers see. A configuration that only the older line loads keeps its meaning.
 		return outcome{fabric: i.older, grapevine: i.older}
-	case i.older == noCode:
-		// The input is sent only to a later release of that line, which may have got the newer line's rule.
-		return outcome{fabric: i.codes, grapevine: i.codes}
 	}
 	return outcome{fabric: i.older, grapevine: i.codes}
 }
 
-// Commit hashes differ for good once the codes have, and nothing follows a block without codes. Such inputs come last.
+// Commit hashes differ for good once the codes have, so such inputs come last.
 func (i input) rank() int {
-	switch expected := i.expected(); {
-	case *isOlderLine && i.older == noCode:
-		return 2
-	case expected.fabric != expected.grapevine:
+	if expected := i.expected(); expected.fabric != expected.grapevine {
 		return 1
 	}
 	return 0
@@ -79,8 +72,8 @@ func (i input) rank() int {
 
 // Sends the input, and returns the result and the evidence of its row.
 func (i input) try(n *network) (result, evidence string) {
-	if *isOlderLine && *isReference && i.older == noCode {
-		return "not applicable", "this release cannot be relied on for a code"
+	if *isOlderLine && i.older == notSent {
+		return "not applicable", "the rule is one of the newest line"
 	}
 	got, expected := i.send(n), i.expected()
 	if got.notChecked != "" && n.failure == nil {

@@ -66,19 +66,18 @@ func rowWithoutVersion(n *network) outcome {
 
 func malformedInputs() []input {
 	return []input{
-		{"a message of type 0, then a write", "3 0", noCode, junkOfType(common.HeaderType_MESSAGE)},
-		{"a transaction that does not decode, then a write", "5 0", noCode, junkOfType(common.HeaderType_ENDORSER_TRANSACTION)},
-		{"a transaction without actions, then a write", "5 0", noCode, altered(func(t *peer.Transaction) { t.Actions = nil })},
+		{"a message of type 0, then a write", "3 0", notSent, junkOfType(common.HeaderType_MESSAGE)},
+		{"a transaction that does not decode, then a write", "5 0", notSent, junkOfType(common.HeaderType_ENDORSER_TRANSACTION)},
+		{"a transaction without actions, then a write", "5 0", notSent, altered(func(t *peer.Transaction) { t.Actions = nil })},
 		{"an action without payload, then a write", "5 0", "", altered(func(t *peer.Transaction) { t.Actions[0].Payload = nil })},
 		{"an action without endorsed action, then a write", "5 0", "",
 			altered(func(p *peer.ChaincodeActionPayload) { p.Action = nil })},
 		{"a response without extension, then a write", "21 0", "",
 			altered(func(p *peer.ProposalResponsePayload) { p.Extension = nil })},
 		{"results that do not decode, then a write", "22 0", "", altered(func(a *peer.ChaincodeAction) { a.Results = undecodable })},
-		{"a write to a key whose policy does not decode", "10", noCode, undecodableKeyPolicy},
-		// The older line gives codes only if it happens to look at the key's namespace first.
-		{"an unendorsed call of another chaincode sets a key's policy, then a write", "10 0", noCode, policyThroughAnotherChaincode},
-		{"a duplicate sets a key's policy, then a write", "9 0", noCode, policyOfDuplicate},
+		{"a write to a key whose policy does not decode", "10", notSent, undecodableKeyPolicy},
+		{"an unendorsed call of another chaincode sets a key's policy, then a write", "10 0", notSent, policyThroughAnotherChaincode},
+		{"a duplicate sets a key's policy, then a write", "9 0", notSent, policyOfDuplicate},
 		{"a range has a row without a version", "12", "", rowWithoutVersion},
 	}
 }

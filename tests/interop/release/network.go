@@ -140,7 +140,7 @@ func (n *network) compareNext(inQuestion int) (outcome, *common.Block) {
 		block, err := n.fetch(from, number)
 		if err != nil {
 			n.failure = errors.Join(n.failure, fmt.Errorf("%s gives no block %d: %w", name, number, err))
-			return noCode, nil
+			return "no code", nil
 		}
 		if slices.ContainsFunc(codesOf(block)[inQuestion:], func(code byte) bool { return code != 0 }) {
 			n.disagreement = fmt.Errorf("%s gives block %d the codes %v", name, number, codesOf(block))
