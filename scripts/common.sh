@@ -45,5 +45,8 @@ build() {
     fail "CMake cannot configure $folder; if a tool or a library is missing, install it (scripts/packages.txt), or use a container: $container"
   fi
   echo "$configured" >"$folder/compiler.txt"
-  cmake --build "$folder" --parallel "$(build_jobs "$preset")" ${targets:+--target "${targets[@]}"}
+  # .ci/run names a file that gets the elapsed, user and system seconds of each build.
+  local TIMEFORMAT='%0R %0U %0S'
+  { time cmake --build "$folder" --parallel "$(build_jobs "$preset")" ${targets:+--target "${targets[@]}"} 2>&9 9>&-; } \
+    9>&2 2>>"${GRAPEVINE_BUILD_TIMES:-/dev/null}"
 }
