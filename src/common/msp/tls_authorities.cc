@@ -44,11 +44,12 @@ void OfferTlsEntries(const FabricBuild& build, const Msp::State& state, std::vec
   for (std::size_t i = 0; i < entries.size(); ++i) {
     TlsEntry& entry = entries[i];
     if (entry.accepted != nullptr) continue;
-    const auto verdict = parsed[i].and_then([&](const CertificatePtr& authority) {
-      return state.CheckAuthority(*authority, FindChains(authority, roots, intermediates, options));
-    });
+    const auto& authority = parsed[i];
+    const auto verdict = authority
+                             ? state.CheckAuthority(**authority, FindChains(*authority, roots, intermediates, options))
+                             : std::unexpected(authority.error());
     if (verdict) {
-      entry.accepted = *parsed[i];
+      entry.accepted = *authority;
       entry.loaded_by = &build;
     } else if (build.go == kNewestGo) {
       const char* const field = entry.is_root ? "tls_root_certs" : "tls_intermediate_certs";
