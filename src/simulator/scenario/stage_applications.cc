@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "committer/commit_hash_log.h"
 #include "msp/msp_folder.h"
 #include "msp/pem.h"
 #include "scenario/bank_launcher.h"
@@ -165,7 +166,9 @@ void Stage::SetDamaged(MachineIndex index, bool damaged) {
   for (const auto& [channel, unused] : chains_) {
     const std::string path = "state/" + channel;
     if (!damaged) {
+      // The operator runs `node rebuild-dbs --accept-changes`.
       machine.peer->disk().RemoveIndex(path);
+      machine.peer->disk().RemoveByOperator("chains/" + channel + "/" + committer::kCommitHashesFile);
     } else if (const auto store = machine.peer->disk().OpenIndex(path)) {
       std::string savepoint = (*store)->Get(state::kSavepointKey).value_or(std::nullopt).value_or("");
       if (savepoint.empty()) continue;

@@ -406,6 +406,8 @@ Result<std::unique_ptr<base::KeyValueIndex>> SimulatedDisk::OpenIndex(const std:
 
 void SimulatedDisk::RemoveIndex(const std::string& path) { indexes_.erase(path); }
 
+void SimulatedDisk::RemoveByOperator(const std::string& path) { files_.erase(path); }
+
 void SimulatedDisk::Wipe() {
   files_.clear();
   unsynced_names_.clear();

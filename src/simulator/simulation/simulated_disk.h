@@ -49,6 +49,8 @@ class SimulatedDisk final : public base::FileSystem {
   base::Result<std::unique_ptr<base::KeyValueIndex>> OpenIndex(const std::string& path);
   // Removes an index, as deleting its folder by hand would.
   void RemoveIndex(const std::string& path);
+  // Removes a file for good, if it exists, whatever faults the disk has.
+  void RemoveByOperator(const std::string& path);
 
   std::uint64_t operations() const { return operations_; }
   // Power failure in the middle of operation number `operation`: an append is half done, a sync has not happened.
