@@ -155,7 +155,7 @@ Result<void> Simulation::BeginPrivateQuery() {
 
 Result<SimulationResults> Simulation::Finish() const {
   GRAPEVINE_TRY(CheckSize());
-  // Validators that meet such a policy stop for good.
+  // No later write to the key could satisfy a policy that does not decode.
   for (const auto& [key, policy] : new_policies_) {
     if (auto decoded = wire::Decode<::common::SignaturePolicyEnvelope>(policy); !decoded) {
       const auto& [chaincode, collection, name] = key;
