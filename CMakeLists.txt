@@ -9,7 +9,6 @@ option(GRAPEVINE_GOSSIP_ONLY "Inside another project: only the libraries of goss
 option(GRAPEVINE_STATIC_LIBRARIES "Link the large libraries of which little is used statically, for a small image" OFF)
 option(GRAPEVINE_JOIN_LIBRARIES "Compile several libraries in one unit: half the work, but layers are not checked" OFF)
 option(GRAPEVINE_JOIN_TESTS "Compile the tests in a few units of one program, all_tests" OFF)
-option(GRAPEVINE_PRECOMPILE "Precompile common headers in the preset separate (clang only)" OFF)
 option(GRAPEVINE_EXTENDED_TESTS "Also build and run the slow tests, and those that need a browser, PostgreSQL, SoftHSM, Go or npm" OFF)
 option(GRAPEVINE_LEAVE_TO_ASAN "Leave out the extended tests that CI runs only with sanitizers" OFF)
 option(GRAPEVINE_TEST_TOOLS "Test the command and the tools too; without them, build the target all_tests alone" ON)

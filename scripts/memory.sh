@@ -62,8 +62,7 @@ jobs_that_fit() {
 compiler_memory() {
   case $1 in
     asan | tsan | fuzz*) echo 6500 ;;
-    test | coverage | optimised) echo 3000 ;;
-    debug | separate) echo 1000 ;;
+    test | coverage | release) echo 3000 ;;
     *) echo 2500 ;;
   esac
 }

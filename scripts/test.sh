@@ -4,8 +4,8 @@
 #   scripts/test.sh --extended      all tests; some need a browser, PostgreSQL, SoftHSM or Go
 #   scripts/test.sh --only-extended all but the basic tests
 #   scripts/test.sh --beside-asan   of those, the ones that CI leaves neither to the preset asan nor to --full
-#   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
-#   scripts/test.sh --all           the builds test, optimised, asan and tsan
+#   scripts/test.sh --preset NAME   both kinds in another build: release (optimised), asan (address + undefined) or tsan
+#   scripts/test.sh --all           the builds test, release, asan and tsan
 #   scripts/test.sh --brief         asan and tsan as in CI without --full (CONTRIBUTING.md)
 #   scripts/test.sh --build-only    runs no test
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
@@ -24,7 +24,7 @@ brief=false
 build_only=false
 while [ $# -gt 0 ]; do
   case $1 in
-    --all) presets=(test optimised asan tsan) ;;
+    --all) presets=(test release asan tsan) ;;
     --extended) extended=ON ;;
     --only-extended) extended=ON selection=(--label-regex extended) ;;
     --beside-asan) extended=ON leave_to_asan=ON selection=(--label-regex extended --label-exclude 'left-to-(asan|sweeps)') ;;
@@ -39,8 +39,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 [[ $repeat$kills${GRAPEVINE_SEED:-} =~ ^[0-9]+$ ]] || { echo "--repeat, --kill and --seed need a number" >&2; exit 2; }
-[ ${#presets[@]} -gt 0 ] || [ "$kills" -eq 0 ] || presets=(optimised)
-[ ${#presets[@]} -gt 0 ] || [ "$repeat" -eq 0 ] || presets=(release)
+[ ${#presets[@]} -gt 0 ] || [ $((kills + repeat)) -eq 0 ] || presets=(release)
 if [ ${#presets[@]} -gt 0 ]; then extended=ON; else presets=(test); fi
 if [ $extended = ON ]; then
   use_toolchain
@@ -91,7 +90,7 @@ for preset in "${presets[@]}"; do
     repeat_tests "$preset"
   elif $brief && [ "$preset" = asan ]; then
     GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests asan --label-exclude 'left-to-(extended|tsan)'
-  elif [[ $preset == @(asan|tsan|debug) ]]; then
+  elif [[ $preset == @(asan|tsan) ]]; then
     GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests "$preset"
   else
     run_tests "$preset"

@@ -109,14 +109,6 @@ if(PROJECT_IS_TOP_LEVEL)
       set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/joined/gossip.cc PROPERTIES COMPILE_OPTIONS -O1)
     endif()
   endif()
-  if(GRAPEVINE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    include(${PROJECT_SOURCE_DIR}/cmake/GrapevinePrecompile.cmake)
-    # The headers that take longest to parse come first.
-    grapevine_precompile(runtime/real_peer.h node/channel.h endorsement/endorser.h channel/gossip_service.h
-      cli/peer/peer_session.h client/peer_client.h comm/comm.h privatestore/store/committed_store.h ledger/ledger.h
-      msp/channel_config.h msp/certificate.h base/transport.h base/log.h base/files.h project/project_files.h
-      base/executor.h base/result.h base/bytes.h)
-  endif()
   install(TARGETS grapevine COMPONENT program)
   grapevine_install(base encoding webui wire crypto pairing msp comm spreading membership channel ledger state query validation
                     chaincode committer privatestore endorsement services statetransfer privatedata election delivery config

@@ -42,7 +42,7 @@ jobs:
           if-no-files-found: error
       # The tests run other projects' code, so they come after the upload. A failure still prevents the release.
       - name: Test the code as it was compiled for the packages
-        run: GRAPEVINE_CHECK_SKIPS=1 scripts/test.sh --preset optimised
+        run: GRAPEVINE_CHECK_SKIPS=1 scripts/test.sh --preset release
       - name: Test the archive
         run: tests/processes/archive_test.sh build/packages/grapevine-*-linux-x86_64.tar.gz
 
@@ -75,7 +75,7 @@ jobs:
           if-no-files-found: error
       # The images have another compiler and other libraries than the packages, so the tests run here too.
       - name: Test the code as it was compiled for the images
-        run: scripts/test.sh --preset optimised
+        run: scripts/test.sh --preset release
 
   publish:
     needs: [build, images]

@@ -16,8 +16,6 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - name: optimised
-            command: .ci/run optimised
           - name: release
             command: .ci/run release
           - name: sweeps
