@@ -10,8 +10,8 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "cli/temporary_folder.h"
 #include "client/printable.h"
+#include "client/temporary_folder.h"
 #include "config/check.h"
 #include "config/value.h"
 #include "datafolder/disk_space.h"

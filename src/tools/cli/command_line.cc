@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "cli/command_context.h"
-#include "cli/deploy/folder_package.h"
 #include "cli/peer/peer_program.h"
 #include "cli/subcommands.h"
 #include "cli/unknown_command.h"
+#include "deploy/folder_package.h"
 #include "dev/service_bridge.h"
 
 namespace grapevine::tools {

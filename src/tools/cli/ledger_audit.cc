@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "cli/block_sequence.h"
-#include "cli/temporary_folder.h"
 #include "client/printable.h"
+#include "client/temporary_folder.h"
 #include "database/leveldb_index.h"
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"

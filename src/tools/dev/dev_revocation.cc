@@ -7,12 +7,12 @@
 
 #include "client/client_connection.h"
 #include "client/printable.h"
-#include "client/reconfig/broadcast.h"
-#include "client/reconfig/organization_edits.h"
-#include "client/reconfig/update.h"
 #include "common/configtx.pb.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_files.h"
+#include "reconfig/broadcast.h"
+#include "reconfig/organization_edits.h"
+#include "reconfig/update.h"
 
 namespace grapevine::tools {
 

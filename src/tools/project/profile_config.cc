@@ -11,12 +11,12 @@
 #include "base/ascii.h"
 #include "base/duration.h"
 #include "client/printable.h"
-#include "client/reconfig/config_parts.h"
 #include "common/configuration.pb.h"
 #include "msp/msp_config.pb.h"
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
 #include "project/yaml_tree.h"
+#include "reconfig/config_parts.h"
 #include "testnet/encoding.h"
 
 namespace grapevine::tools::project {

@@ -10,10 +10,10 @@
 #include "cli/random_changes.h"
 #include "client/decoding/config_changes.h"
 #include "client/policy_text.h"
-#include "client/reconfig/harm.h"
-#include "client/reconfig/organization_json.h"
-#include "client/reconfig/signers.h"
 #include "orderer/configuration.pb.h"
+#include "reconfig/harm.h"
+#include "reconfig/organization_json.h"
+#include "reconfig/signers.h"
 #include "support/seeds.h"
 
 namespace grapevine::tools::reconfig {

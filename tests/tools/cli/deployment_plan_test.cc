@@ -1,5 +1,5 @@
 // What `grapevine chaincode deploy` decides, in a channel of three organisations that is only a table of approvals.
-#include "cli/deploy/deployment_plan.h"
+#include "deploy/deployment_plan.h"
 
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include "cli/deploy/chaincode_probe.h"
 #include "client/collections_file.h"
 #include "client/peer_client.h"
 #include "client/policy_signers.h"
 #include "client/policy_text.h"
+#include "deploy/chaincode_probe.h"
 #include "dev/chaincode_choice.h"
 #include "wire/field_writer.h"
 

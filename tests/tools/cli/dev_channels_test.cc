@@ -6,7 +6,7 @@
 
 #include "cli/channel_elements.h"
 #include "cli/commands.h"
-#include "cli/temporary_folder.h"
+#include "client/temporary_folder.h"
 #include "ledger/block.h"
 #include "validation/transaction.h"
 

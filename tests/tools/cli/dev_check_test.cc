@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/base64.h"
-#include "cli/temporary_folder.h"
+#include "client/temporary_folder.h"
 #include "dev/check/cause_search.h"
 #include "dev/check/conflict_risks.h"
 #include "dev/check/mistakes.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/temporary_folder.h"
+#include "client/temporary_folder.h"
 #include "dev/dev_files.h"
 #include "dev/dev_log.h"
 #include "dev/dev_world.h"

@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "cli/temporary_folder.h"
 #include "client/policy_text.h"
 #include "client/remote_ledger.h"
+#include "client/temporary_folder.h"
 #include "common/configtx.pb.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_files.h"

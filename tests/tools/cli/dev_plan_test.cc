@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/temporary_folder.h"
 #include "client/collections_file.h"
+#include "client/temporary_folder.h"
 #include "dev/connection_profiles.h"
 #include "dev/dev_setup.h"
 #include "dev/plan_file.h"

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <utility>
 
-#include "cli/temporary_folder.h"
+#include "client/temporary_folder.h"
 #include "dev/chaincode_choice.h"
 #include "dev/dev_files.h"
 #include "dev/sources/source_changes.h"

@@ -9,10 +9,10 @@
 #include <string>
 
 #include "chaincode/archive.h"
-#include "cli/deploy/folder_package.h"
-#include "cli/temporary_folder.h"
 #include "client/source_files.h"
+#include "client/temporary_folder.h"
 #include "client/user_json.h"
+#include "deploy/folder_package.h"
 #include "dev/dev_files.h"
 
 namespace grapevine::tools {

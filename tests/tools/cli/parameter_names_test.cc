@@ -7,7 +7,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "cli/temporary_folder.h"
+#include "client/temporary_folder.h"
 
 namespace grapevine::tools {
 namespace {

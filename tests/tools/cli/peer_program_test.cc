@@ -10,9 +10,9 @@
 #include "cli/peer/client_log.h"
 #include "cli/peer/connection_profile.h"
 #include "cli/peer/go_format.h"
-#include "cli/temporary_folder.h"
 #include "client/grpc_target.h"
 #include "client/package_archive.h"
+#include "client/temporary_folder.h"
 #include "client/user_files.h"
 #include "peer/lifecycle/lifecycle.pb.h"
 

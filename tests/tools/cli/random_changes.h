@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "client/reconfig/consensus.h"
-#include "client/reconfig/orderer_edits.h"
-#include "client/reconfig/organization_edits.h"
-#include "client/reconfig/rehearsal.h"
-#include "client/reconfig/setting_edits.h"
+#include "reconfig/consensus.h"
+#include "reconfig/orderer_edits.h"
+#include "reconfig/organization_edits.h"
+#include "reconfig/rehearsal.h"
+#include "reconfig/setting_edits.h"
 #include "testnet/channel_config.h"
 
 namespace grapevine::tools::reconfig {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/ascii.h"
-#include "cli/peer/run_tool.h"
+#include "client/run_tool.h"
 #include "client/user_files.h"
 
 namespace grapevine::tools {

@@ -6,12 +6,12 @@
 
 #include "cli/reconfig/commands.h"
 #include "cli/reconfig/signing.h"
-#include "client/reconfig/orderer_edits.h"
-#include "client/reconfig/organization_edits.h"
-#include "client/reconfig/organization_json.h"
-#include "client/reconfig/setting_edits.h"
 #include "encoding/decode.h"
 #include "os/read_file.h"
+#include "reconfig/orderer_edits.h"
+#include "reconfig/organization_edits.h"
+#include "reconfig/organization_json.h"
+#include "reconfig/setting_edits.h"
 
 namespace grapevine::tools::reconfig {
 

@@ -10,10 +10,6 @@
 
 #include "cli/subcommands.h"
 #include "client/profile_files.h"
-#include "client/reconfig/broadcast.h"
-#include "client/reconfig/consensus.h"
-#include "client/reconfig/rehearsal.h"
-#include "client/reconfig/signers.h"
 #include "client/remote_blocks.h"
 #include "client/repeat_while_full.h"
 #include "client/unknown_outcome.h"
@@ -21,6 +17,10 @@
 #include "dev/running_networks.h"
 #include "ledger/varint.h"
 #include "msp/block.h"
+#include "reconfig/broadcast.h"
+#include "reconfig/consensus.h"
+#include "reconfig/rehearsal.h"
+#include "reconfig/signers.h"
 
 namespace grapevine::tools::reconfig {
 

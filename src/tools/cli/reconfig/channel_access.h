@@ -10,9 +10,9 @@
 
 #include "cli/client_choice.h"
 #include "client/lifecycle_client.h"
-#include "client/reconfig/update.h"
 #include "ordering/channel_rules.h"
 #include "os/worker_pool.h"
+#include "reconfig/update.h"
 
 namespace grapevine::tools::reconfig {
 

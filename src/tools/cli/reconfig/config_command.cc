@@ -12,12 +12,12 @@
 #include "cli/reconfig/commands.h"
 #include "cli/text_table.h"
 #include "client/decoding/config_changes.h"
-#include "client/reconfig/consensus.h"
 #include "msp/certificate_bundle.h"
 #include "msp/config_values.h"
 #include "msp/revocation_list.h"
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
+#include "reconfig/consensus.h"
 
 namespace grapevine::tools::reconfig {
 

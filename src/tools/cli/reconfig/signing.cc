@@ -12,13 +12,13 @@
 
 #include "cli/confirmation.h"
 #include "client/decoding/config_changes.h"
-#include "client/reconfig/config_parts.h"
-#include "client/reconfig/harm.h"
-#include "client/reconfig/rehearsal.h"
-#include "client/reconfig/signers.h"
 #include "client/unknown_outcome.h"
 #include "client/user_files.h"
 #include "os/read_file.h"
+#include "reconfig/config_parts.h"
+#include "reconfig/harm.h"
+#include "reconfig/rehearsal.h"
+#include "reconfig/signers.h"
 
 namespace grapevine::tools::reconfig {
 
