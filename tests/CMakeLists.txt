@@ -23,7 +23,7 @@ target_link_libraries(grapevine_test_support PUBLIC grapevine_paths grapevine_ba
 include(GrapevineTest)
 
 # Compiling takes most of the time of the basic tests, so they leave out the unit of these folders.
-set(GRAPEVINE_EXTENDED_FOLDERS "runtime|rpc|token|cli|couchdb")
+set(GRAPEVINE_EXTENDED_FOLDERS "os|http|database|datafolder|launching|operations|embedding|standalone|runtime|rpc|token|couchdb|client|admin|reconfig|project|dev|deploy|cli")
 
 # Tests and the golden programs read large recordings, so this one file is optimised.
 add_library(grapevine_golden_folder OBJECT chain/validation/golden_folder.cc)
@@ -88,13 +88,27 @@ grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LAB
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*"
   IO_THREADS "-*/cpp:Crossing*:*SessionTest.*:GoCertificates.*")
-grapevine_test(runtime DEPENDS runtime standalone embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback SHARDS 2 EXTENDED "GoLevelDbTest.*:*.ASetMayBeAsLargeAsAMessage")
+grapevine_test(os DEPENDS runtime testnet simulation LABELS loopback)
+grapevine_test(http DEPENDS http LABELS loopback)
+grapevine_test(database DEPENDS database simulation LIBRARIES leveldb::leveldb PkgConfig::ROCKSDB LABELS loopback)
+grapevine_test(datafolder DEPENDS runtime simulation testnet LIBRARIES leveldb::leveldb LABELS loopback EXTENDED "GoLevelDbTest.*")
+grapevine_test(launching DEPENDS runtime simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc LIBRARIES PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback)
+grapevine_test(operations DEPENDS runtime simulation LABELS loopback)
+grapevine_test(embedding DEPENDS embedding runtime simulation testnet LABELS loopback)
+grapevine_test(standalone DEPENDS standalone simulation testnet SOURCES rpc/stream_probe.cc LABELS loopback)
+grapevine_test(runtime DEPENDS runtime standalone simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc database/read_errors.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB OpenSSL::Crypto LABELS loopback SHARDS 2 EXTENDED "*.ASetMayBeAsLargeAsAMessage")
 grapevine_test(token DEPENDS runtime testnet LABELS loopback)
 if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
   grapevine_test(style LABELS static EXTENDED SourceTree.IsFormatted)
 endif()
 if(TARGET grapevine_cli AND GRAPEVINE_TEST_TOOLS)
-  grapevine_test(cli DEPENDS cli LABELS loopback SHARDS 3)
+  grapevine_test(client DEPENDS client simulation LABELS unit)
+  grapevine_test(admin DEPENDS admin simulation LABELS unit)
+  grapevine_test(reconfig DEPENDS reconfig LABELS unit)
+  grapevine_test(project DEPENDS cli LABELS loopback)
+  grapevine_test(dev DEPENDS cli simulation LABELS loopback SHARDS 2)
+  grapevine_test(deploy DEPENDS deploy LABELS unit)
+  grapevine_test(cli DEPENDS cli simulation LABELS loopback SHARDS 2)
 endif()
 add_executable(golden_chains chain/validation/program/golden_chains.cc)
 target_link_libraries(golden_chains PRIVATE grapevine_golden_folder)

@@ -6,9 +6,9 @@ target_link_libraries(fabric_comm PRIVATE grapevine_runtime)
 add_executable(event_listeners event_listeners.cc)
 target_link_libraries(event_listeners PRIVATE grapevine_runtime)
 # compute_update_test compares configuration updates with those of configtxlator, and is built only on request.
-if(TARGET grapevine_client)
+if(TARGET grapevine_reconfig)
   add_executable(compute_update_test EXCLUDE_FROM_ALL compute_update_test.cc)
-  target_link_libraries(compute_update_test PRIVATE grapevine_client grapevine_test_support)
+  target_link_libraries(compute_update_test PRIVATE grapevine_reconfig grapevine_test_support)
 endif()
 if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
   add_test(NAME fabric-releases COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/releases_test.sh)

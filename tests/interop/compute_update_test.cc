@@ -8,7 +8,7 @@
 
 #include "base/escaping.h"
 #include "cli/commands.h"
-#include "cli/random_changes.h"
+#include "reconfig/random_changes.h"
 #include "support/seeds.h"
 
 namespace grapevine::tools::reconfig {

@@ -102,7 +102,7 @@ TEST(SourceTree, TestsWaitForEvents) {
       {"tests/interop/network/line.py", "sleeps"},
       {"tests/page/clicks.js", ""},                      // The browser runs in virtual time.
       {"tests/processes/kill_test.cc", ""},              // It kills the peer at random moments.
-      {"tests/peer/runtime/event_loop_test.cc", ""},     // It tests the real clock and timers.
+      {"tests/platform/os/event_loop_test.cc", ""},      // It tests the real clock and timers.
       {"tests/peer/token/peer_test.cc", "runs timers"},  // A token's thread reconnects by the real clock.
       {"tests/style/", ""},                              // It has examples of what is forbidden.
   };

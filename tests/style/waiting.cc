@@ -94,8 +94,10 @@ bool IsWrittenIn(std::string_view language, std::string_view path) {
   if (language == "Java") return path.ends_with(".java");
   if (language == "Python") return path.ends_with(".py");
   if (!path.ends_with(".h") && !path.ends_with(".cc")) return false;
-  static constexpr std::string_view kRealTime[] = {"tests/tools/cli/",    "tests/processes/", "tests/platform/rpc/",
-                                                   "tests/peer/runtime/", "tests/support/",   "tests/peer/token/"};
+  static constexpr std::string_view kRealTime[] = {
+      "tests/orderer/standalone/", "tests/peer/datafolder/", "tests/peer/embedding/", "tests/peer/launching/",
+      "tests/peer/operations/",    "tests/peer/runtime/",    "tests/peer/token/",     "tests/platform/",
+      "tests/processes/",          "tests/support/",         "tests/tools/"};
   return language == "C++" || std::ranges::any_of(kRealTime, [&](auto folder) { return path.starts_with(folder); });
 }
 

@@ -14,7 +14,7 @@ using base::Result;
 
 namespace {
 
-// A channel without a profile is that of the test network; tests/tools/cli/dev_channels_test.cc compares them.
+// A channel without a profile is that of the test network; tests/tools/dev/dev_channels_test.cc compares them.
 Result<project::Profile> ProfileOfChannel(const project::Configtx& configtx, const DevPlan& plan,
                                           const DevChannel& channel) {
   if (!channel.profile.empty()) {

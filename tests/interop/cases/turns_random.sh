@@ -1,5 +1,5 @@
 # A Fabric peer and a node take random turns on one folder, with kills, pauses and a full disk. The private data is the
-# only peer's of Org2MSP. tests/peer/runtime/turns_model_test.cc does the same with a model of the Fabric peer.
+# only peer's of Org2MSP. tests/peer/datafolder/turns_model_test.cc does the same with a model of the Fabric peer.
 # TURNS is the number of the node's turns (6), and SEED chooses the events.
 # shellcheck shell=bash
 

@@ -5,8 +5,8 @@
 #include <iostream>
 #include <random>
 
+#include "database/read_errors.h"
 #include "runtime/damage_world.h"
-#include "runtime/read_errors.h"
 #include "support/file_damage.h"
 #include "support/nearly_full_disk.h"
 #include "support/seeds.h"

@@ -6,8 +6,8 @@
 #include <iostream>
 #include <set>
 
+#include "database/read_errors.h"
 #include "runtime/grown_store_world.h"
-#include "runtime/read_errors.h"
 #include "support/file_damage.h"
 #include "support/seeds.h"
 

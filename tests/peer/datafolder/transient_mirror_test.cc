@@ -12,11 +12,11 @@
 
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
+#include "datafolder/mirror_world.h"
 #include "datafolder/takeover/fabric_missing_data.h"
 #include "privatestore/store/copied_index.h"
 #include "privatestore/store/imported_sets.h"
 #include "privatestore/taken_garbage.h"
-#include "runtime/mirror_world.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

@@ -1,4 +1,4 @@
-#include "runtime/mock_docker.h"
+#include "launching/mock_docker.h"
 
 #include <archive.h>
 #include <archive_entry.h>

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "committer/trusted_blocks.h"
+#include "datafolder/fabric_import_world.h"
 #include "datafolder/snapshot_ledger.h"
 #include "datafolder/stored_channel.h"
 #include "datafolder/takeover/channel_copy.h"
@@ -14,7 +15,6 @@
 #include "os/throwaway_data.h"
 #include "privatestore/gathering/gatherer.h"
 #include "privatestore/played_chain.h"
-#include "runtime/fabric_import_world.h"
 #include "support/file_damage.h"
 #include "support/nearly_full_disk.h"
 #include "support/private_sets.h"

@@ -17,12 +17,12 @@
 #include "committer/snapshot_writer.h"
 #include "committer/state_builder.h"
 #include "committer/trusted_blocks.h"
+#include "datafolder/fabric_import_world.h"
 #include "datafolder/left_out_channels.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "datafolder/takeover/take_over_check.h"
 #include "privatestore/store/committed_store.h"
 #include "privatestore/taken_garbage.h"
-#include "runtime/fabric_import_world.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

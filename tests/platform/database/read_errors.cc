@@ -1,4 +1,4 @@
-#include "runtime/read_errors.h"
+#include "database/read_errors.h"
 
 #include <dlfcn.h>
 #include <sys/types.h>

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/channel_elements.h"
 #include "cli/commands.h"
+#include "project/channel_elements.h"
 #include "project/profile_config.h"
 #include "project/yaml_tree.h"
 

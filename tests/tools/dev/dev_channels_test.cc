@@ -4,10 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/channel_elements.h"
 #include "cli/commands.h"
 #include "client/temporary_folder.h"
 #include "ledger/block.h"
+#include "project/channel_elements.h"
 #include "validation/transaction.h"
 
 namespace grapevine::tools {

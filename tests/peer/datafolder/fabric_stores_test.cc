@@ -8,10 +8,10 @@
 #include <string>
 
 #include "base/random.h"
+#include "datafolder/fabric_stores_world.h"
 #include "datafolder/takeover/fabric_missing_data.h"
 #include "datafolder/takeover/fabric_values_import.h"
 #include "privatestore/store/imported_sets.h"
-#include "runtime/fabric_stores_world.h"
 #include "support/seeds.h"
 
 namespace grapevine::runtime {

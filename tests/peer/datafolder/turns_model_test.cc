@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/mirror_world.h"
+#include "datafolder/mirror_world.h"
 #include "support/seeds.h"
 
 namespace grapevine::runtime {

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "datafolder/data_folder_check.h"
+#include "datafolder/fabric_import_world.h"
 #include "datafolder/takeover/shared_folder.h"
 #include "ledger/sealed_files.h"
 #include "os/throwaway_data.h"
@@ -20,7 +21,6 @@
 #include "privatestore/store/index_walk.h"
 #include "privatestore/store/transient_keys.h"
 #include "privatestore/store/transient_store.h"
-#include "runtime/fabric_import_world.h"
 #include "support/file_damage.h"
 #include "support/private_sets.h"
 #include "support/unreadable_files.h"

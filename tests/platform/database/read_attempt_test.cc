@@ -18,9 +18,9 @@
 
 #include "base/random.h"
 #include "database/leveldb_index.h"
+#include "database/read_errors.h"
 #include "database/storage_memory.h"
 #include "os/loop_load.h"
-#include "runtime/read_errors.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

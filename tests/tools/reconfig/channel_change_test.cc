@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "base/base64.h"
-#include "cli/random_changes.h"
 #include "client/decoding/config_changes.h"
 #include "client/policy_text.h"
 #include "orderer/configuration.pb.h"
 #include "reconfig/harm.h"
 #include "reconfig/organization_json.h"
+#include "reconfig/random_changes.h"
 #include "reconfig/signers.h"
 #include "support/seeds.h"
 

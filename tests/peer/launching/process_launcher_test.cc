@@ -15,9 +15,9 @@
 #include "chaincode/given_server.h"
 #include "chaincode/given_stream.h"
 #include "launching/package_launcher.h"
+#include "launching/played_processes.h"
 #include "os/event_loop.h"
 #include "rpc/tls.h"
-#include "runtime/played_processes.h"
 #include "simulation/simulated_disk.h"
 #include "support/scratch_folder.h"
 
