@@ -37,7 +37,7 @@ struct ChangeArguments {
 using Edit = std::function<Result<void>(Draft& draft, const ChangeArguments& typed, const std::string& msp_id)>;
 
 Result<void> RunChange(const ChangeArguments& typed, const Edit& edit, CommandContext& context) {
-  const auto access = ChannelAccess::Open(typed.signing.access, !typed.signing.is_dry_run, context.err);
+  const auto access = OpenChannel(typed.signing.access, !typed.signing.is_dry_run, context.err);
   GRAPEVINE_ASSIGN(const auto& current, access ? (*access)->ReadNewest() : std::unexpected(access.error()));
   const ConfigGroup& channel = current->tree.channel_group();
   Draft draft{channel};

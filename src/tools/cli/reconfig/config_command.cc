@@ -8,7 +8,7 @@
 #include <tuple>
 
 #include "base/utc_time.h"
-#include "cli/reconfig/channel_access.h"
+#include "cli/reconfig/access_options.h"
 #include "cli/reconfig/commands.h"
 #include "cli/text_table.h"
 #include "client/decoding/config_changes.h"
@@ -181,7 +181,7 @@ void PrintChannel(const json& channel, std::ostream& out) {
 }
 
 base::Result<void> RunConfig(const ConfigOptions& options, CommandContext& context) {
-  const auto access = ChannelAccess::Open(options.access, /*writes=*/false, context.err);
+  const auto access = OpenChannel(options.access, /*writes=*/false, context.err);
   GRAPEVINE_ASSIGN(const auto& rules, access ? (*access)->Read() : std::unexpected(access.error()));
   const json description = DescribeChannel(*rules, (*access)->now());
   if (options.json) {

@@ -20,7 +20,7 @@ base::Result<void> RunSign(const SigningOptions& options, CommandContext& contex
                       Printable(channel), chosen.client.channel);
   }
   chosen.client.channel = channel;
-  const auto access = ChannelAccess::Open(chosen, !options.is_dry_run, context.err);
+  const auto access = OpenChannel(chosen, !options.is_dry_run, context.err);
   const auto current = access ? (*access)->ReadNewest() : std::unexpected(access.error());
   if (!current)
     return base::Wrap(current.error(), "'{}' is an update for channel {}", options.file, Printable(channel));

@@ -4,21 +4,17 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
-#include <algorithm>
-#include <array>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "cli/confirmation.h"
 #include "client/decoding/config_changes.h"
-#include "client/unknown_outcome.h"
 #include "client/user_files.h"
 #include "os/read_file.h"
 #include "reconfig/config_parts.h"
-#include "reconfig/harm.h"
 #include "reconfig/rehearsal.h"
-#include "reconfig/signers.h"
+#include "reconfig/user_rehearsal.h"
 
 namespace grapevine::tools::reconfig {
 
@@ -51,7 +47,7 @@ class Signing {
                                      : fmt::format("Channel {} has this already.", access_.channel()));
     }
     if (!proposal_.is_from_file) TakeEarlierSignatures();
-    if (auto rehearsed = RehearseAsUser(); !rehearsed) return Refuse(rehearsed.error());
+    if (auto examined = Examine(); !examined) return Refuse(examined.error());
     Show();
     if (!harm_.lasting.empty() && !options_.is_forced) {
       return Refuse(
@@ -61,28 +57,28 @@ class Signing {
               .error());
     }
     if (options_.is_dry_run) return Finish("dry-run", "Nothing was done, because this is a dry run.");
-    const bool submits = missing_.empty() && is_writer_;
+    const bool submits = rehearsal_.missing.empty() && rehearsal_.is_writer;
     if (auto free = submits || proposal_.is_from_file ? Result<void>() : CheckFileIsFree(); !free)
       return Refuse(free.error());
     std::vector<std::string> questions;
     for (const std::string& text : harm_.passing) questions.push_back(Printable(text));
-    if (proposal_.is_from_file && (signs_ || submits))
-      questions.emplace_back(signs_ ? "this user signs the update" : "the update is submitted");
+    if (proposal_.is_from_file && (rehearsal_.signs || submits))
+      questions.emplace_back(rehearsal_.signs ? "this user signs the update" : "the update is submitted");
     if (auto confirmed = Confirm(questions, options_.is_confirmed, context_.err); !confirmed)
       return Refuse(confirmed.error());
-    if (signs_) {
+    if (rehearsal_.signs) {
       GRAPEVINE_TRY(AddSignature(proposal_.update.envelope, access_.user()));
-      signed_by_.push_back(user_name_);
+      rehearsal_.signed_by.push_back(rehearsal_.user_name);
     }
-    if (proposal_.is_from_file ? signs_ : !submits) {
+    if (proposal_.is_from_file ? rehearsal_.signs : !submits) {
       GRAPEVINE_TRY(WriteFile());
     }
     if (!submits) {
       context_.status = kStatusOthersNeeded;
-      return missing_.empty() ? Finish("needs-writer", DescribeWriters())
-                              : Finish("needs-signatures", DescribeNextSteps());
+      return rehearsal_.missing.empty() ? Finish("needs-writer", DescribeWriters())
+                                        : Finish("needs-signatures", DescribeNextSteps());
     }
-    GRAPEVINE_TRY(access_.Submit(proposal_.update, current(), *next_));
+    GRAPEVINE_TRY(access_.Submit(proposal_.update, current(), *rehearsal_.next));
     return Finish("changed", fmt::format("Channel {} has the change.", access_.channel()));
   }
 
@@ -137,66 +133,23 @@ class Signing {
                 file_);
   }
 
-  std::string WritersPath() const {
-    return current().config->in_maintenance() ? "/Channel/Orderer/Writers" : kWritersPath;
-  }
-
-  Result<void> RehearseAsUser() {
-    auto rehearsal = Rehearse(current(), proposal_.update, access_.now());
-    if (!rehearsal && proposal_.is_from_file) {
-      return WithAdvice(
-          rehearsal.error(),
-          "No signature mends this file. If the channel has changed since it was written, make the change again");
-    }
-    if (!rehearsal) return std::unexpected(rehearsal.error());
-    const msp::ChannelConfig& config = *current().config;
-    const auto user = config.msp_manager().Deserialize(access_.user().identity());
-    if (const auto valid = user ? (*user)->validation() : std::unexpected(user.error()); !valid)
-      return base::Wrap(valid.error(), "this user is no administrator in channel {}", access_.channel());
-    const bool counts = IsAdministrator(config, **user) || CountsFor(current(), **user, rehearsal->missing);
-    // Any writer can submit a file that has its signatures.
-    if (!counts && !(proposal_.is_from_file && rehearsal->missing.empty())) {
-      return Fail(ErrorCode::kDenied, "{} is no administrator; name an administrator's MSP folder with --msp",
-                  Printable(NameOf(**user)));
-    }
-    Surroundings known{.signers = ListSigners(config, proposal_.update.envelope)};
-    for (const msp::IdentityPtr& signer : known.signers) signed_by_.push_back(NameOf(*signer));
-    signs_ = counts && std::ranges::none_of(known.signers, [&](const msp::IdentityPtr& signer) {
-               return signer->msp_id() == (*user)->msp_id() && signer->identifier() == (*user)->identifier();
-             });
-    if (const std::size_t all = proposal_.update.envelope.signatures().size(); all > known.signers.size()) {
+  Result<void> Examine() {
+    GRAPEVINE_ASSIGN(rehearsal_, RehearseAsUser(access_, current(), proposal_.update, proposal_.is_from_file));
+    if (rehearsal_.void_signatures > 0) {
       proposal_.notes.push_back(
-          fmt::format("{} of the signatures are repeated, wrong or not a member's", all - known.signers.size()));
+          fmt::format("{} of the signatures are repeated, wrong or not a member's", rehearsal_.void_signatures));
     }
-    if (signs_) known.signers.push_back(*user);
-    is_writer_ = config.policies().Get(WritersPath())->EvaluateSigners(std::array{*user}).has_value();
-    user_name_ = NameOf(**user);
-    next_ = rehearsal->next;
-    missing_ = std::move(rehearsal->missing);
-    std::erase_if(missing_, [&](const msp::MissingSignatures& element) {
-      return config.policies().Get(element.policy)->EvaluateSigners(known.signers).has_value();
-    });
-    if (!missing_.empty()) further_ = FindFurtherSigners(current(), known.signers, missing_);
-    if (!missing_.empty() && further_.sufficient.empty())
+    if (!rehearsal_.missing.empty() && rehearsal_.further.sufficient.empty())
       return Fail(ErrorCode::kInvalid, "no signers can authorise this update, because nobody satisfies {}",
-                  fmt::join(MissingPolicies(), " and "));
-    if (proposal_.update.content.write_set().groups().contains(kOrdererGroup))
-      known.block_signers = access_.FindBlockSigners();
-    if (LosesOrganization(current(), *next_)) known.chaincodes = access_.FindChaincodes();
-    harm_ = FindHarm(current(), *next_, known);
-    changes_ = DescribeConfigChanges(current().tree.channel_group(), next_->tree.channel_group());
+                  fmt::join(rehearsal_.missing, " and "));
+    harm_ = FindHarmInNetwork(access_, current(), proposal_.update, rehearsal_);
+    changes_ = DescribeConfigChanges(current().tree.channel_group(), rehearsal_.next->tree.channel_group());
     return {};
-  }
-
-  std::set<std::string> MissingPolicies() const {
-    std::set<std::string> policies;
-    for (const msp::MissingSignatures& element : missing_) policies.insert(element.policy);
-    return policies;
   }
 
   void Show() const {
     Say(fmt::format("Update of channel {} at configuration {}, as {}", access_.channel(), current().tree.sequence(),
-                    Printable(user_name_)));
+                    Printable(rehearsal_.user_name)));
     for (const json& change : changes_) {
       Say("  " + change["path"].get<std::string>());
       for (const json& text : change["removed"]) Say("    - " + text.get<std::string>());
@@ -204,11 +157,12 @@ class Signing {
     }
     if (changes_.empty()) Say("  It changes only versions.");
     SayNotes();
-    if (proposal_.is_from_file || !signed_by_.empty())
-      SayRow("signed by", signed_by_.empty() ? "nobody yet" : fmt::format("{}", fmt::join(signed_by_, ", ")));
-    if (!missing_.empty())
-      SayRow("still needs",
-             fmt::format("{}, for {}", fmt::join(further_.sufficient, ", "), fmt::join(MissingPolicies(), ", ")));
+    if (proposal_.is_from_file || !rehearsal_.signed_by.empty())
+      SayRow("signed by",
+             rehearsal_.signed_by.empty() ? "nobody yet" : fmt::format("{}", fmt::join(rehearsal_.signed_by, ", ")));
+    if (!rehearsal_.missing.empty())
+      SayRow("still needs", fmt::format("{}, for {}", fmt::join(rehearsal_.further.sufficient, ", "),
+                                        fmt::join(rehearsal_.missing, ", ")));
     for (const std::string& text : harm_.passing) SayRow("to confirm", text);
     for (const std::string& text : harm_.lasting) SayRow("lasting", text);
   }
@@ -237,17 +191,18 @@ class Signing {
   std::string DescribeNextSteps() const {
     std::string text =
         fmt::format("The update is in {}, and needs further signatures. These administrators would suffice:", file_);
-    for (const std::string& msp_id : further_.sufficient) text += fmt::format("\n  {}:  {}", msp_id, CommandOf(msp_id));
-    if (!further_.alternatives.empty())
-      text += fmt::format("\nOthers that count: {}", fmt::join(further_.alternatives, ", "));
+    for (const std::string& msp_id : rehearsal_.further.sufficient)
+      text += fmt::format("\n  {}:  {}", msp_id, CommandOf(msp_id));
+    if (!rehearsal_.further.alternatives.empty())
+      text += fmt::format("\nOthers that count: {}", fmt::join(rehearsal_.further.alternatives, ", "));
     return text;
   }
 
   std::string DescribeWriters() const {
     std::string text = fmt::format(
         "The update is in {}, and has its signatures. {} does not satisfy {}, but these can submit it:", file_,
-        Printable(user_name_), WritersPath());
-    for (const auto& [msp_id, roles] : PossibleSigners(current()).ListEntitled(WritersPath())) {
+        Printable(rehearsal_.user_name), WritersPath(current()));
+    for (const auto& [msp_id, roles] : PossibleSigners(current()).ListEntitled(WritersPath(current()))) {
       const bool needs_user = access_.HasKeysOf(msp_id) && !roles.contains(kAdministrators);
       text += fmt::format("\n  {} of {}:  {}{}", fmt::join(roles, ", "), msp_id, CommandOf(msp_id),
                           needs_user ? " --user NAME" : "");
@@ -268,16 +223,16 @@ class Signing {
                    {"outcome", outcome},
                    {"changes", changes_},
                    {"notes", proposal_.notes},
-                   {"signers", signed_by_},
-                   {"missing", further_.sufficient},
-                   {"alternatives", further_.alternatives},
+                   {"signers", rehearsal_.signed_by},
+                   {"missing", rehearsal_.further.sufficient},
+                   {"alternatives", rehearsal_.further.alternatives},
                    {"lastingHarm", harm_.lasting},
                    {"passingHarm", harm_.passing},
                    {"commands", json::object()}};
     if (outcome == "refused") report["error"] = text;
     if (outcome.starts_with("needs-")) report["file"] = file_;
-    if (outcome == "needs-writer") report["writers"] = PossibleSigners(current()).ListEntitled(WritersPath());
-    for (const std::string& msp_id : further_.sufficient) report["commands"][msp_id] = CommandOf(msp_id);
+    if (outcome == "needs-writer") report["writers"] = PossibleSigners(current()).ListEntitled(WritersPath(current()));
+    for (const std::string& msp_id : rehearsal_.further.sufficient) report["commands"][msp_id] = CommandOf(msp_id);
     fmt::print(context_.out, "{}\n", PrintableJson(report));
     return {};
   }
@@ -287,15 +242,9 @@ class Signing {
   Proposal proposal_;
   CommandContext& context_;
   const std::string file_;
-  // RehearseAsUser sets the rest.
-  ordering::ChannelRulesPtr next_;
+  // Examine sets the rest.
+  UserRehearsal rehearsal_;
   std::vector<json> changes_;
-  std::string user_name_;
-  std::vector<std::string> signed_by_;
-  bool signs_ = false;                           // The user's signature counts, and the update lacks it.
-  bool is_writer_ = false;                       // Orderers take updates from the user.
-  std::vector<msp::MissingSignatures> missing_;  // once the user has signed
-  FurtherSigners further_;
   Harm harm_;
 };
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/reconfig/channel_access.h"
+#include "cli/reconfig/access_options.h"
 
 namespace grapevine::tools::reconfig {
 

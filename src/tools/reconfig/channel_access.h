@@ -3,32 +3,36 @@
 
 #include <memory>
 #include <optional>
-#include <ostream>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "cli/client_choice.h"
 #include "client/lifecycle_client.h"
+#include "client/remote_blocks.h"
 #include "ordering/channel_rules.h"
 #include "os/worker_pool.h"
 #include "reconfig/update.h"
 
 namespace grapevine::tools::reconfig {
 
-struct AccessOptions {
-  ClientArguments client;
-  std::vector<std::string> orderers;  // They take the place of the peer, and of the channel's endpoints.
+// The user who acts, and the nodes at which that user reaches a channel.
+struct ChannelRoute {
+  ClientProfile profile;
+  std::string channel;  // If it is empty, the peer must have exactly one channel.
+  bool has_peer = false;
+  bool reads_at_peer = false;         // Otherwise an orderer tells the configuration.
+  std::vector<std::string> orderers;  // If it is empty, the channel's endpoints are used.
   std::string orderer_tls_root;
   std::string orderer_host;
+  bool is_development = false;
+  std::set<std::string> development_msps;  // The development network has the keys of these organisations.
 };
-void AddAccessOptions(CLI::App& command, AccessOptions& options);
 
 // It has an event loop of its own, which its calls run while they block.
 class ChannelAccess {
  public:
-  // Chooses the user and the peer as `chaincode deploy` does. `err` gets the name of a network that is guessed.
-  static base::Result<std::unique_ptr<ChannelAccess>> Open(AccessOptions options, bool writes, std::ostream& err);
+  // Loads the user's keys, and asks the peer for its channel if the route names none.
+  static base::Result<std::unique_ptr<ChannelAccess>> Open(ChannelRoute route);
 
   base::Result<ordering::ChannelRulesPtr> Read();
   // Works like Read, but first waits for a peer that is behind an orderer that can be reached.
@@ -41,17 +45,16 @@ class ChannelAccess {
   base::Result<void> Submit(const SignedUpdate& update, const ordering::ChannelRules& current,
                             const ordering::ChannelRules& next);
 
-  const std::string& channel() const { return channel_; }
-  const std::string& msp_id() const { return profile_.msp_id; }
+  const std::string& channel() const { return route_.channel; }
+  const std::string& msp_id() const { return route_.profile.msp_id; }
   const ClientUser& user() const { return *user_; }
-  bool is_development() const { return is_development_; }
+  bool is_development() const { return route_.is_development; }
   // Tells whether the development network has the keys of an organisation.
-  bool HasKeysOf(const std::string& msp_id) const { return development_msps_.contains(msp_id); }
+  bool HasKeysOf(const std::string& msp_id) const { return route_.development_msps.contains(msp_id); }
   base::WallTime now() { return loop_.WallNow(); }
 
  private:
-  explicit ChannelAccess(AccessOptions options) : options_(std::move(options)) {}
-  base::Result<void> Choose(bool writes, std::ostream& err);
+  explicit ChannelAccess(ChannelRoute route) : route_(std::move(route)) {}
   base::Result<void> ChooseChannel();
   base::Result<void> ConnectPeer();
   base::Result<ordering::ChannelRulesPtr> ReadAtPeer();
@@ -62,16 +65,10 @@ class ChannelAccess {
   base::Result<void> Await(const SignedUpdate& update, const ordering::ChannelRules& next);
   void Pause();
 
-  AccessOptions options_;
+  ChannelRoute route_;
   runtime::EventLoop loop_;
   runtime::WorkerPool workers_{loop_, 1};
   Waiter waiter_{loop_};
-  ClientProfile profile_;
-  std::string channel_;
-  bool is_development_ = false;
-  std::set<std::string> development_msps_;
-  bool has_peer_ = false;
-  bool reads_at_peer_ = false;
   std::optional<ClientUser> user_;
   std::unique_ptr<PeerClient> peer_;
   std::vector<DialSettings> orderers_;         // The one that has answered last comes first.

@@ -1,20 +1,16 @@
-#include "cli/reconfig/channel_access.h"
+#include "reconfig/channel_access.h"
 
 #include <fmt/ranges.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <numeric>
 #include <utility>
 
-#include "cli/subcommands.h"
 #include "client/profile_files.h"
-#include "client/remote_blocks.h"
 #include "client/repeat_while_full.h"
 #include "client/unknown_outcome.h"
 #include "delivery/orderer_endpoints.h"
-#include "dev/running_networks.h"
 #include "ledger/varint.h"
 #include "msp/block.h"
 #include "reconfig/broadcast.h"
@@ -58,109 +54,54 @@ void AddSignersOfNewestBlock(const RemoteBlocks& blocks, std::set<std::string>& 
 
 }  // namespace
 
-void AddAccessOptions(CLI::App& command, AccessOptions& options) {
-  command.add_option(kChannelOption, options.client.channel, "Name of the channel (default: the peer's only one)")
-      ->type_name("CHANNEL");
-  AddClientOptions(command, options.client);
-  AddProfileOptions(command, options.client);
-  command.add_option("-o,--orderer", options.orderers, "Use this orderer, and no peer; repeat it for several")
-      ->type_name("HOST:PORT")
-      ->allow_extra_args(false);
-  command
-      .add_option("--orderer-tls-root", options.orderer_tls_root, "Its TLS CA (default: the channel's, from a peer)")
-      ->type_name("FILE")
-      ->needs("--orderer");
-  command.add_option("--orderer-host", options.orderer_host, "The host name in its certificate, if that is another")
-      ->type_name("NAME")
-      ->needs("--orderer");
-  CLI::Option* certificate = command
-                                 .add_option("--client-cert", options.client.given.tls_certificate_file,
-                                             "TLS client certificate (default: $CORE_PEER_TLS_CLIENTCERT_FILE)")
-                                 ->type_name("FILE");
-  certificate->needs(command
-                         .add_option("--client-key", options.client.given.tls_key_file,
-                                     "Its key (default: $CORE_PEER_TLS_CLIENTKEY_FILE)")
-                         ->type_name("FILE"));
-}
-
-Result<std::unique_ptr<ChannelAccess>> ChannelAccess::Open(AccessOptions options, bool writes, std::ostream& err) {
-  std::unique_ptr<ChannelAccess> access(new ChannelAccess(std::move(options)));
-  GRAPEVINE_TRY(access->Choose(writes, err));
-  GRAPEVINE_ASSIGN(access->user_, LoadUserOf(access->profile_, access->now()));
+Result<std::unique_ptr<ChannelAccess>> ChannelAccess::Open(ChannelRoute route) {
+  std::unique_ptr<ChannelAccess> access(new ChannelAccess(std::move(route)));
+  GRAPEVINE_ASSIGN(access->user_, LoadUserOf(access->route_.profile, access->now()));
   GRAPEVINE_TRY(access->ChooseChannel());
   return access;
 }
 
-Result<void> ChannelAccess::Choose(bool writes, std::ostream& err) {
-  const runtime::ProcessEnvironment environment = runtime::ReadProcessEnvironment();
-  ClientArguments client = options_.client;
-  client.only_reads = !writes || !options_.orderers.empty();  // A named orderer gets the update, whatever the peer is.
-  auto chosen = ChooseClient(client, environment, kDevAdmin);
-  // A user who names an orderer and keys does not mean a development network that happens to run.
-  has_peer_ = chosen && (options_.orderers.empty() || chosen->has_named_peer || client.given.msp_folder.empty());
-  if (!has_peer_ && !options_.orderers.empty()) {
-    client.given.address = options_.orderers.front();
-    chosen = ChooseClient(client, environment, kDevAdmin);
-  }
-  if (!chosen)
-    return chosen.error().code == ErrorCode::kNotFound && options_.orderers.empty()
-               ? WithAdvice(chosen.error(), "Without a peer, name an orderer with --orderer")
-               : std::unexpected(chosen.error());
-  profile_ = chosen->profile;
-  channel_ = client.channel.empty() ? chosen->channel : client.channel;
-  is_development_ = !chosen->channel.empty();
-  reads_at_peer_ = options_.orderers.empty();
-  if (!is_development_) return {};
-  GRAPEVINE_TRY(writes && !chosen->has_named_peer ? CheckOwnNetwork(client.folder) : Result<void>());
-  NameGuessedNetwork(client.folder, err);
-  GRAPEVINE_ASSIGN(const auto& network, FindRunningNetwork(client.folder));
-  const DevPlan& plan = network.plan;
-  for (const DevOrganization& organization : plan.organizations) development_msps_.insert(organization.msp_id);
-  if (!options_.orderers.empty()) return {};
-  options_.orderers = {plan.Address(plan.orderer().port)};
-  if (plan.has_tls) options_.orderer_tls_root = network.layout.TlsRoot(plan.organization(plan.orderer().msp_id));
-  reads_at_peer_ = profile_.msp_id != plan.orderer().msp_id;
-  return {};
-}
-
 Result<void> ChannelAccess::ConnectPeer() {
   if (peer_ != nullptr) return {};
-  GRAPEVINE_ASSIGN(peer_, PeerClient::Connect(waiter_, workers_, profile_));
+  GRAPEVINE_ASSIGN(peer_, PeerClient::Connect(waiter_, workers_, route_.profile));
   return {};
 }
 
 Result<void> ChannelAccess::ChooseChannel() {
-  if (!channel_.empty()) return {};
-  if (!has_peer_) return Fail(ErrorCode::kInvalid, "which channel? Name it with -c");
+  if (!route_.channel.empty()) return {};
+  if (!route_.has_peer) return Fail(ErrorCode::kInvalid, "which channel? Name it with -c");
   const auto connected = ConnectPeer();
   const auto channels = connected ? ListPeerChannels(*peer_) : std::unexpected(connected.error());
   if (!channels) return WithAdvice(channels.error(), "Name the channel with -c");
   if (channels->size() > 1)
     return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(*channels, ", "));
-  channel_ = channels->front();
+  route_.channel = channels->front();
   return {};
 }
 
 // This query also works at a peer that began with a snapshot, and so has no configuration block.
 Result<ChannelRulesPtr> ChannelAccess::ReadAtPeer() {
   GRAPEVINE_TRY(ConnectPeer());
-  const auto bytes =
-      peer_->Propose({.channel = channel_, .chaincode = "cscc", .arguments = {"GetChannelConfig", channel_}});
-  if (!bytes) return base::Wrap(bytes.error(), "{} does not tell the configuration of {}", profile_.address, channel_);
+  const auto bytes = peer_->Propose(
+      {.channel = route_.channel, .chaincode = "cscc", .arguments = {"GetChannelConfig", route_.channel}});
+  if (!bytes)
+    return base::Wrap(bytes.error(), "{} does not tell the configuration of {}", route_.profile.address,
+                      route_.channel);
   ::common::Config tree;
-  if (!tree.ParseFromString(*bytes)) return Fail(ErrorCode::kCorrupt, "the configuration of {} is malformed", channel_);
-  return ordering::MakeRules(channel_, std::move(tree));
+  if (!tree.ParseFromString(*bytes))
+    return Fail(ErrorCode::kCorrupt, "the configuration of {} is malformed", route_.channel);
+  return ordering::MakeRules(route_.channel, std::move(tree));
 }
 
 // `rules` may be null if orderers are named.
 Result<void> ChannelAccess::ListOrderers(const ChannelRules* rules) {
-  GRAPEVINE_ASSIGN(auto&& settings, DialSettingsOf(profile_));
-  const bool takes_channels_roots = has_peer_ && profile_.has_tls() && options_.orderer_tls_root.empty();
-  if (takes_channels_roots || !options_.orderer_tls_root.empty()) {
-    settings.root_file = options_.orderer_tls_root;
+  GRAPEVINE_ASSIGN(auto&& settings, DialSettingsOf(route_.profile));
+  const bool takes_channels_roots = route_.has_peer && route_.profile.has_tls() && route_.orderer_tls_root.empty();
+  if (takes_channels_roots || !route_.orderer_tls_root.empty()) {
+    settings.root_file = route_.orderer_tls_root;
     settings.root_pem.clear();
   }
-  settings.server_name = options_.orderer_host;
+  settings.server_name = route_.orderer_host;
   const auto read = rules == nullptr && takes_channels_roots ? ReadAtPeer() : ChannelRulesPtr();
   if (!read) return WithAdvice(read.error(), "Name the orderer's TLS CA with --orderer-tls-root");
   if (rules == nullptr) rules = read->get();
@@ -175,10 +116,10 @@ Result<void> ChannelAccess::ListOrderers(const ChannelRules* rules) {
     for (const auto& entry : sources.organizations)
       all.insert(all.end(), entry.second.tls_authorities.begin(), entry.second.tls_authorities.end());
     for (const delivery::OrdererAddress& one : delivery::OrdererAddresses(sources, {})) {
-      if (options_.orderers.empty()) add(one.endpoint, one.tls_authorities);
+      if (route_.orderers.empty()) add(one.endpoint, one.tls_authorities);
     }
   }
-  for (const std::string& address : options_.orderers) add(address, all);
+  for (const std::string& address : route_.orderers) add(address, all);
   return {};
 }
 
@@ -194,8 +135,8 @@ Result<ChannelRulesPtr> ChannelAccess::ReadAtOrderer() {
   base::Error failure{ErrorCode::kNotFound, "the channel lists no orderer"};
   for (std::size_t tried = 0; tried < orderers_.size(); ++tried) {
     auto connection = orderer_ != nullptr ? std::move(orderer_) : DialOrderer(0);
-    const auto block =
-        connection ? RemoteBlocks(**connection, *user_, channel_).ReadConfig() : std::unexpected(connection.error());
+    const auto block = connection ? RemoteBlocks(**connection, *user_, route_.channel).ReadConfig()
+                                  : std::unexpected(connection.error());
     if (block) {
       orderer_ = std::move(*connection);
       return ordering::RulesOfBlock(block->bytes);
@@ -207,7 +148,7 @@ Result<ChannelRulesPtr> ChannelAccess::ReadAtOrderer() {
 }
 
 Result<ChannelRulesPtr> ChannelAccess::Read() {
-  if (!reads_at_peer_) {
+  if (!route_.reads_at_peer) {
     const auto listed = orderers_.empty() ? ListOrderers(nullptr) : Result<void>();
     return listed ? ReadAtOrderer() : std::unexpected(listed.error());
   }
@@ -221,7 +162,7 @@ void ChannelAccess::Pause() {
 
 Result<ChannelRulesPtr> ChannelAccess::ReadNewest() {
   auto rules = Read();
-  if (!rules || !reads_at_peer_) return rules;
+  if (!rules || !route_.reads_at_peer) return rules;
   GRAPEVINE_TRY(ListOrderers(rules->get()));
   // A signer who only adds to a file needs no orderer.
   const auto ordered = ReadAtOrderer();
@@ -231,22 +172,22 @@ Result<ChannelRulesPtr> ChannelAccess::ReadNewest() {
     if (!rules || (*rules)->tree.sequence() >= (*ordered)->tree.sequence()) return rules;
   }
   return Fail(ErrorCode::kUnavailable, "{} is behind: it has configuration {}, and the orderers have {}\n{}",
-              profile_.address, (*rules)->tree.sequence(), (*ordered)->tree.sequence(), kOrdererAdvice);
+              route_.profile.address, (*rules)->tree.sequence(), (*ordered)->tree.sequence(), kOrdererAdvice);
 }
 
 // Each of Raft's orderers signs its own copy of a block.
 std::set<std::string> ChannelAccess::FindBlockSigners() {
   std::set<std::string> signers;
   for (std::size_t index = 0; index < orderers_.size(); ++index) {
-    if (const auto orderer = DialOrderer(index)) AddSignersOfNewestBlock({**orderer, *user_, channel_}, signers);
+    if (const auto orderer = DialOrderer(index)) AddSignersOfNewestBlock({**orderer, *user_, route_.channel}, signers);
   }
-  if (signers.empty() && peer_ != nullptr) AddSignersOfNewestBlock({*peer_, channel_}, signers);
+  if (signers.empty() && peer_ != nullptr) AddSignersOfNewestBlock({*peer_, route_.channel}, signers);
   return signers;
 }
 
 std::optional<std::vector<ChaincodeTerms>> ChannelAccess::FindChaincodes() {
-  if (!has_peer_ || !ConnectPeer()) return std::nullopt;
-  LifecycleClient lifecycle(*peer_, channel_);
+  if (!route_.has_peer || !ConnectPeer()) return std::nullopt;
+  LifecycleClient lifecycle(*peer_, route_.channel);
   const auto names = lifecycle.Defined();
   if (!names) return std::nullopt;
   std::vector<ChaincodeTerms> definitions;
@@ -297,7 +238,7 @@ Result<void> ChannelAccess::Await(const SignedUpdate& update, const ChannelRules
   const bool had_orderer = orderer_ != nullptr;
   bool is_ordered = false;
   for (base::SteadyTime deadline = loop_.Now() + kMaxOrderingTime; loop_.Now() < deadline; Pause()) {
-    const auto at_peer = reads_at_peer_ ? ReadAtPeer() : Fail(ErrorCode::kNotFound, "no peer");
+    const auto at_peer = route_.reads_at_peer ? ReadAtPeer() : Fail(ErrorCode::kNotFound, "no peer");
     if (has_update(at_peer)) return {};
     if (is_ordered && !at_peer) return {};
     if (is_ordered) continue;
