@@ -1,4 +1,19 @@
 # How the folders of tests/ become programs and tests of ctest.
+#
+# Each test names the one build in which CI runs it: basic, extended, asan, tsan or sweeps. That name is also its label.
+# The sanitizers also repeat the basic tests of the peer, and ThreadSanitizer those of asan. GRAPEVINE_BUILDS lists the
+# builds whose tests this configuration has.
+set(GRAPEVINE_ALL_BUILDS basic extended asan tsan sweeps)
+if(GRAPEVINE_CI_BUILD STREQUAL "tsan")
+  set(GRAPEVINE_BUILDS basic asan tsan)
+elseif(GRAPEVINE_CI_BUILD)
+  set(GRAPEVINE_BUILDS basic ${GRAPEVINE_CI_BUILD})
+elseif(GRAPEVINE_EXTENDED_TESTS)
+  set(GRAPEVINE_BUILDS ${GRAPEVINE_ALL_BUILDS})
+else()
+  set(GRAPEVINE_BUILDS basic)
+endif()
+
 if(GRAPEVINE_JOIN_TESTS)
   add_executable(all_tests)
   target_link_libraries(all_tests PRIVATE grapevine_test_support)
@@ -9,8 +24,6 @@ if(GRAPEVINE_JOIN_TESTS)
   if(GRAPEVINE_COVERAGE)  # Here the instrumented copies must win, and libraries that no test uses are not built.
     list(TRANSFORM GRAPEVINE_COVERAGE PREPEND grapevine_ OUTPUT_VARIABLE libraries)
     target_link_libraries(all_tests PRIVATE "$<LINK_ONLY:${libraries}>")
-  elseif(NOT GRAPEVINE_TEST_TOOLS)
-    set(libraries grapevine_base)  # It has all joined units.
   endif()
   foreach(library ${libraries})
     target_link_options(all_tests PRIVATE $<TARGET_FILE:${library}>)
@@ -18,71 +31,42 @@ if(GRAPEVINE_JOIN_TESTS)
   endforeach()
 endif()
 
-# Every test runs through scripts/timed.sh, because ctest measures no CPU time. CMake keeps its own command as _add_test.
-if(PROJECT_IS_TOP_LEVEL)
-  function(add_test)
-    cmake_parse_arguments(PARSE_ARGV 0 ARG "" "NAME" "COMMAND")
-    list(GET ARG_COMMAND 0 program)
-    if(TARGET ${program})
-      string(REGEX REPLACE "^([^;]+)(.*)" "$<TARGET_FILE:\\1>\\2" ARG_COMMAND "${ARG_COMMAND}")
-    endif()
-    _add_test(NAME ${ARG_NAME} ${ARG_UNPARSED_ARGUMENTS} COMMAND ${PROJECT_SOURCE_DIR}/scripts/timed.sh ${ARG_NAME} ${ARG_COMMAND})
-  endfunction()
-endif()
-
-# The folders in GRAPEVINE_EXTENDED_FOLDERS are left to the sanitizers as a whole.
-set(GRAPEVINE_ALL_FOLDERS OFF)
-if(GRAPEVINE_EXTENDED_TESTS AND NOT GRAPEVINE_LEAVE_TO_ASAN)
-  set(GRAPEVINE_ALL_FOLDERS ON)
-endif()
-
-# grapevine_leave_to(PHASE TEST...): gives these tests the label left-to-PHASE. By it, scripts/test.sh spares other phases of
-# .ci/run from repeating them.
-function(grapevine_leave_to phase)
-  foreach(test ${ARGN})
-    if(TEST ${test})
-      set_property(TEST ${test} APPEND PROPERTY LABELS left-to-${phase})
+# grapevine_add_test(NAME BUILD NAME COMMAND ... LABELS ... ENVIRONMENT ... PROPERTIES ...)
+#
+# Declares a test of ctest, if this configuration has the tests of its build. The programs that the command names, first or
+# by $<TARGET_FILE:...>, are then built by default. It runs through scripts/timed.sh, because ctest measures no CPU time.
+function(grapevine_add_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "BUILD" "COMMAND;LABELS;ENVIRONMENT;PROPERTIES")
+  if(NOT ARG_BUILD IN_LIST GRAPEVINE_ALL_BUILDS)
+    message(FATAL_ERROR "The test ${name} must name its BUILD, which is one of: ${GRAPEVINE_ALL_BUILDS}")
+  elseif(NOT ARG_BUILD IN_LIST GRAPEVINE_BUILDS)
+    return()
+  endif()
+  list(GET ARG_COMMAND 0 program)
+  if(TARGET ${program})
+    string(REGEX REPLACE "^([^;]+)(.*)" "$<TARGET_FILE:\\1>\\2" ARG_COMMAND "${ARG_COMMAND}")
+  endif()
+  foreach(word IN LISTS ARG_COMMAND)
+    if(word MATCHES "^\\$<TARGET_FILE:(.+)>$")
+      add_dependencies(test_programs ${CMAKE_MATCH_1})
     endif()
   endforeach()
+  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/scripts/timed.sh ${name} ${ARG_COMMAND})
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_BUILD};${ARG_LABELS}" ENVIRONMENT "${ARG_ENVIRONMENT}" ${ARG_PROPERTIES})
 endfunction()
 
-# grapevine_leave_to_asan(TEST... TARGETS ...): the preset asan runs these extended tests, so CI does not repeat them without
-# sanitizers. TARGETS are what only they need.
-function(grapevine_leave_to_asan)
-  cmake_parse_arguments(ARG "" "" "TARGETS" ${ARGN})
-  if(ARG_TARGETS AND GRAPEVINE_LEAVE_TO_ASAN)
-    set_target_properties(${ARG_TARGETS} PROPERTIES EXCLUDE_FROM_ALL ON)
-  endif()
-  grapevine_leave_to(asan ${ARG_UNPARSED_ARGUMENTS})
-endfunction()
-
-# grapevine_extended(TEST... TARGETS ...): these tests are slow or need further programs, and run only with
-# GRAPEVINE_EXTENDED_TESTS. TARGETS are what only they need.
-function(grapevine_extended)
-  cmake_parse_arguments(ARG "" "" "TARGETS" ${ARGN})
-  if(ARG_TARGETS AND NOT GRAPEVINE_EXTENDED_TESTS)
-    set_target_properties(${ARG_TARGETS} PROPERTIES EXCLUDE_FROM_ALL ON)
-  endif()
-  foreach(test ${ARG_UNPARSED_ARGUMENTS})
-    if(TEST ${test})
-      set_property(TEST ${test} APPEND PROPERTY LABELS extended)
-      set_property(TEST ${test} PROPERTY DISABLED $<NOT:$<BOOL:${GRAPEVINE_EXTENDED_TESTS}>>)
-    endif()
-  endforeach()
-endfunction()
-
-# grapevine_test(NAME DEPENDS ... SOURCES ... LIBRARIES ... LABELS ... SHARDS N EXTENDED FILTER BASIC FILTER THREADED FILE
-#                IO_THREADS FILTER)
+# grapevine_test(NAME BUILD NAME DEPENDS ... SOURCES ... LIBRARIES ... LABELS ... SHARDS N PART BUILD FILTER THREADED FILE
+#                FEW_SEEDS)
 #
 # Makes the program NAME_test of tests/GROUP/NAME/*.cc, and the test NAME, or N tests NAME-1 ... that run side by side. SOURCES
 # are files of other folders, without the group. With GRAPEVINE_JOIN_TESTS, ctest runs all_tests, and NAME_test is built only on request.
-# The cases that match EXTENDED form the extended test NAME-extended. Those that match BASIC form the basic test NAME-basic,
-# and all others are extended. FILE is the folder's only test with threads.
+# The cases that match the filter of PART form a test of their own in that build, called NAME-basic or NAME-extended.
 # ThreadSanitizer leaves out NAME-extended, so its cases must use threads in no other way than the remaining ones.
-# The cases that match IO_THREADS run a second time, as the extended test NAME-io-threads, with GRAPEVINE_TEST_IO_THREADS set.
-# A folder that matches GRAPEVINE_EXTENDED_FOLDERS is extended as a whole, and is not compiled for the basic tests.
+# FILE is the folder's only test with threads. FEW_SEEDS limits the seeds where the libraries are not optimised.
+# The variable NAME_command gets the command that runs the folder, if this configuration compiles it.
 function(grapevine_test name)
-  cmake_parse_arguments(ARG "" "SHARDS;EXTENDED;BASIC;THREADED;IO_THREADS" "DEPENDS;SOURCES;LIBRARIES;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "FEW_SEEDS" "BUILD;SHARDS;THREADED" "DEPENDS;SOURCES;LIBRARIES;LABELS;PART" ${ARGN})
+  list(POP_FRONT ARG_PART part_build part_filter)
   if(GRAPEVINE_TEST_FOLDERS AND NOT name IN_LIST GRAPEVINE_TEST_FOLDERS)
     return()
   endif()
@@ -106,9 +90,14 @@ function(grapevine_test name)
   if(GRAPEVINE_JOIN_TESTS)  # Folders that are left out count too, so that adding them changes no other unit's flags.
     target_link_libraries(all_tests PRIVATE ${ARG_DEPENDS} ${ARG_LIBRARIES})
   endif()
-  if(NOT GRAPEVINE_ALL_FOLDERS AND name MATCHES "^(${GRAPEVINE_EXTENDED_FOLDERS})$")
+  set(first_build ${ARG_BUILD})  # This build is the first that compiles the folder.
+  if(part_build STREQUAL "basic")
+    set(first_build basic)
+  endif()
+  if(first_build IN_LIST GRAPEVINE_ALL_BUILDS AND NOT first_build IN_LIST GRAPEVINE_BUILDS)
     return()
   endif()
+
   add_executable(${name}_test ${sources})
   target_link_libraries(${name}_test PRIVATE ${ARG_DEPENDS} grapevine_test_support ${ARG_LIBRARIES})
   if(name STREQUAL GRAPEVINE_EDITED)
@@ -116,56 +105,45 @@ function(grapevine_test name)
   endif()
   set(command ${name}_test --gtest_brief=1)
   if(GRAPEVINE_JOIN_TESTS)
-    set_target_properties(${name}_test PROPERTIES EXCLUDE_FROM_ALL ON)
-    set_property(DIRECTORY APPEND PROPERTY GRAPEVINE_TEST_SOURCES ${sources})
+    set_property(DIRECTORY APPEND PROPERTY GRAPEVINE_SOURCES_OF_${first_build} ${sources})
     set(command all_tests --folder=${name} --gtest_brief=1)
   endif()
-  if(ARG_IO_THREADS)
-    add_test(NAME ${name}-io-threads COMMAND ${command} --gtest_filter=${ARG_IO_THREADS})
-    set_tests_properties(${name}-io-threads PROPERTIES LABELS "${ARG_LABELS}" ENVIRONMENT GRAPEVINE_TEST_IO_THREADS=1)
-    grapevine_extended(${name}-io-threads)
+  set(${name}_command ${command} PARENT_SCOPE)
+
+  set(environment "")
+  if(ARG_FEW_SEEDS AND GRAPEVINE_JOIN_LIBRARIES AND NOT GRAPEVINE_SANITIZE)
+    set(environment GRAPEVINE_MAX_SEEDS=20)
   endif()
-  if(ARG_EXTENDED AND NOT GRAPEVINE_SANITIZE STREQUAL "thread")
-    add_test(NAME ${name}-extended COMMAND ${command} --gtest_filter=${ARG_EXTENDED})
-    set_tests_properties(${name}-extended PROPERTIES LABELS "${ARG_LABELS}")
-    grapevine_extended(${name}-extended)
+  if(part_build STREQUAL "basic")
+    grapevine_add_test(${name}-basic BUILD basic COMMAND ${command} --gtest_filter=${part_filter} LABELS ${ARG_LABELS}
+                       ENVIRONMENT ${environment} PROPERTIES FAIL_REGULAR_EXPRESSION " 0 tests from")
+  elseif(part_build AND NOT GRAPEVINE_SANITIZE STREQUAL "thread")
+    grapevine_add_test(${name}-extended BUILD ${part_build} COMMAND ${command} --gtest_filter=${part_filter} LABELS ${ARG_LABELS}
+                       PROPERTIES FAIL_REGULAR_EXPRESSION " 0 tests from")
   endif()
-  if(ARG_EXTENDED)
-    list(APPEND command --gtest_filter=-${ARG_EXTENDED})
-  endif()
-  if(ARG_BASIC)
-    add_test(NAME ${name}-basic COMMAND ${command} --gtest_filter=${ARG_BASIC})
-    set_tests_properties(${name}-basic PROPERTIES LABELS "${ARG_LABELS}" FAIL_REGULAR_EXPRESSION " 0 tests from")
-    list(APPEND command --gtest_filter=-${ARG_BASIC})
+  if(part_build)
+    list(APPEND command --gtest_filter=-${part_filter})
   endif()
   if(ARG_SHARDS)
-    set(tests "")
     foreach(number RANGE 1 ${ARG_SHARDS})
       math(EXPR index "${number} - 1")
-      add_test(NAME ${name}-${number} COMMAND ${command})
-      set_tests_properties(${name}-${number} PROPERTIES COST 10
-        ENVIRONMENT "GTEST_TOTAL_SHARDS=${ARG_SHARDS};GTEST_SHARD_INDEX=${index}")
-      list(APPEND tests ${name}-${number})
+      grapevine_add_test(${name}-${number} BUILD ${ARG_BUILD} COMMAND ${command} LABELS ${ARG_LABELS} PROPERTIES COST 10
+                         ENVIRONMENT GTEST_TOTAL_SHARDS=${ARG_SHARDS} GTEST_SHARD_INDEX=${index} ${environment})
     endforeach()
   else()
-    add_test(NAME ${name} COMMAND ${command})
-    set(tests ${name})
-  endif()
-  set_tests_properties(${tests} PROPERTIES LABELS "${ARG_LABELS}")
-  if(ARG_BASIC OR name MATCHES "^(${GRAPEVINE_EXTENDED_FOLDERS})$")
-    grapevine_extended(${tests})
+    grapevine_add_test(${name} BUILD ${ARG_BUILD} COMMAND ${command} LABELS ${ARG_LABELS} ENVIRONMENT ${environment})
   endif()
 endfunction()
 
-# grapevine_join_tests(UNIT FOLDERS): compiles the sources of the folders that match the expression FOLDERS, and are in no
-# unit yet, as one unit of all_tests.
-function(grapevine_join_tests unit folders)
-  get_directory_property(left GRAPEVINE_TEST_SOURCES)
-  list(REMOVE_DUPLICATES left)
-  set(sources ${left})
+# grapevine_join_tests(UNIT BUILD FOLDERS): compiles, as one unit of all_tests, those sources of the build that are in no unit
+# yet, and whose folders match the expression FOLDERS.
+function(grapevine_join_tests unit build folders)
+  get_directory_property(sources GRAPEVINE_SOURCES_OF_${build})
+  get_directory_property(joined GRAPEVINE_JOINED_SOURCES)
+  list(REMOVE_DUPLICATES sources)
+  list(REMOVE_ITEM sources ${joined})
   list(FILTER sources INCLUDE REGEX "/(${folders})/[^/]+$")
-  list(FILTER left EXCLUDE REGEX "/(${folders})/[^/]+$")
-  set_directory_properties(PROPERTIES GRAPEVINE_TEST_SOURCES "${left}")
+  set_property(DIRECTORY APPEND PROPERTY GRAPEVINE_JOINED_SOURCES ${sources})
   if(sources)
     grapevine_unit(all_tests ${unit} ${sources})
   endif()

@@ -35,6 +35,6 @@ seq 0 $((shards - 1)) | xargs -P "$shards" -I{} env GTEST_TOTAL_SHARDS="$shards"
   "$out/tests/all_tests" --gtest_brief=1 >&2 || fail "the tests must pass before their coverage is measured"
 compgen -G "$out/profiles/*" >/dev/null || fail "these tests do not use ${paths[*]}; name others in GRAPEVINE_TEST_FOLDERS"
 
-llvm-profdata-19 merge --sparse --output "$out/tests.profdata" "$out"/profiles/*
-llvm-cov-19 export --skip-functions --skip-expansions --instr-profile "$out/tests.profdata" "$out/tests/all_tests" |
+llvm-profdata-22 merge --sparse --output "$out/tests.profdata" "$out"/profiles/*
+llvm-cov-22 export --skip-functions --skip-expansions --instr-profile "$out/tests.profdata" "$out/tests/all_tests" |
   python3 scripts/coverage_report.py "${paths[@]}"

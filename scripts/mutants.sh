@@ -36,9 +36,9 @@ done
 names=${GRAPEVINE_TEST_FOLDERS:-$(printf '%s\n' "${files[@]}" | cut -d/ -f3 | sort -u)}
 tests=()
 for name in ${names//;/ }; do
-  entry=$(grep -F "grapevine_test($name " tests/CMakeLists.txt) ||
+  entry=$(grep -zoP "grapevine_test\($name [^)]*" tests/CMakeLists.txt | tr -d '\0') ||
     fail "there is no test folder '$name'; name the tests, for example with GRAPEVINE_TEST_FOLDERS=runtime"
-  mapfile -t -O ${#tests[@]} tests < <(find tests -regex ".*/$name/[^/]*\.cc")
+  mapfile -t -O ${#tests[@]} tests < <(find tests/*/"$name" -maxdepth 1 -name '*.cc')
   # The entry names the files of other folders that these tests need.
   for word in ${entry/golden_folder/validation/golden_folder.cc}; do
     if [[ $word == */*.cc ]]; then tests+=(tests/*/"$word"); fi

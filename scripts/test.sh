@@ -3,10 +3,9 @@
 #   scripts/test.sh                 the basic tests: gossip and the peer (tests/README.md); it reuses what scripts/demo.sh has compiled
 #   scripts/test.sh --extended      all tests; some need a browser, PostgreSQL, SoftHSM or Go
 #   scripts/test.sh --only-extended all but the basic tests
-#   scripts/test.sh --beside-asan   of those, the ones that CI leaves neither to the preset asan nor to --full
 #   scripts/test.sh --preset NAME   both kinds in another build: release (optimised), asan (address + undefined) or tsan
 #   scripts/test.sh --all           the builds test, release, asan and tsan
-#   scripts/test.sh --brief         asan and tsan as in CI without --full (CONTRIBUTING.md)
+#   scripts/test.sh --ci BUILD      what CI runs in the build extended, asan or tsan (tests/README.md)
 #   scripts/test.sh --build-only    runs no test
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
 #   scripts/test.sh --kill N        kills a real peer N times at random moments while it stores blocks (20 in every run)
@@ -18,17 +17,15 @@ presets=()
 repeat=0
 kills=0
 extended=OFF
-leave_to_asan=OFF
+ci_build=""
 selection=()
-brief=false
 build_only=false
 while [ $# -gt 0 ]; do
   case $1 in
     --all) presets=(test release asan tsan) ;;
     --extended) extended=ON ;;
-    --only-extended) extended=ON selection=(--label-regex extended) ;;
-    --beside-asan) extended=ON leave_to_asan=ON selection=(--label-regex extended --label-exclude 'left-to-(asan|sweeps)') ;;
-    --brief) brief=true ;;
+    --only-extended) extended=ON selection=(--label-exclude basic) ;;
+    --ci) ci_build=${2:?--ci needs the name of a build}; shift ;;
     --build-only) build_only=true ;;
     --repeat) repeat=${2:?--repeat needs a number}; shift ;;
     --kill) kills=${2:?--kill needs a number}; shift ;;
@@ -39,6 +36,12 @@ while [ $# -gt 0 ]; do
   shift
 done
 [[ $repeat$kills${GRAPEVINE_SEED:-} =~ ^[0-9]+$ ]] || { echo "--repeat, --kill and --seed need a number" >&2; exit 2; }
+case $ci_build in
+  "") ;;
+  extended) presets=(test) selection=(--label-regex extended) ;;
+  asan | tsan) presets=("$ci_build") ;;
+  *) echo "--ci needs extended, asan or tsan" >&2; exit 2 ;;
+esac
 [ ${#presets[@]} -gt 0 ] || [ $((kills + repeat)) -eq 0 ] || presets=(release)
 if [ ${#presets[@]} -gt 0 ]; then extended=ON; else presets=(test); fi
 if [ $extended = ON ]; then
@@ -46,11 +49,10 @@ if [ $extended = ON ]; then
 else
   require_memory test
   use_toolchain build libraries demo example tests
-  selection=(--label-exclude extended)
 fi
 export ASAN_OPTIONS=detect_leaks=1:abort_on_error=1 UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
 export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0"
-if $brief; then ASAN_OPTIONS+=:malloc_context_size=2; fi # With fewer frames, leaks are not reported.
+if [ -n "$ci_build" ]; then ASAN_OPTIONS+=:malloc_context_size=2; fi # With fewer frames, leaks are not reported.
 
 # run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
@@ -76,9 +78,7 @@ repeat_tests() {
 }
 
 for preset in "${presets[@]}"; do
-  scope=(-DGRAPEVINE_TEST_TOOLS=ON)
-  if $brief && [ "$preset" = tsan ]; then scope=(-DGRAPEVINE_TEST_TOOLS=OFF -- all_tests); fi
-  build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended -DGRAPEVINE_LEAVE_TO_ASAN=$leave_to_asan "${scope[@]}"
+  build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended "-DGRAPEVINE_CI_BUILD=$ci_build"
   if $build_only; then continue; fi
   say "testing $preset"
   export GRAPEVINE_SKIPS=$root/$builds/$preset/skipped.txt
@@ -88,8 +88,6 @@ for preset in "${presets[@]}"; do
     continue
   elif [ "$repeat" -gt 0 ]; then
     repeat_tests "$preset"
-  elif $brief && [ "$preset" = asan ]; then
-    GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests asan --label-exclude 'left-to-(extended|tsan)'
   elif [[ $preset == @(asan|tsan) ]]; then
     GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests "$preset"
   else

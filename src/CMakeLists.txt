@@ -34,7 +34,6 @@ grapevine_component(endorsement DEPENDS chaincode query committer)
 grapevine_component(privatedata DEPENDS statetransfer privatestore)
 grapevine_component(services DEPENDS delivery endorsement PRIVATE_LIBRARIES nlohmann_json::nlohmann_json)
 grapevine_component(config DEPENDS privatedata election delivery chaincode PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
-grapevine_component(ca DEPENDS config PRIVATE_LIBRARIES OpenSSL::Crypto nlohmann_json::nlohmann_json)
 grapevine_component(node DEPENDS config privatedata services committer)
 grapevine_component(http DEPENDS os rpc PRIVATE_LIBRARIES PkgConfig::MICROHTTPD)
 grapevine_component(database DEPENDS os ledger PRIVATE_LIBRARIES leveldb::leveldb PkgConfig::ROCKSDB snappy)
@@ -48,56 +47,21 @@ grapevine_component(runtime DEPENDS launching operations PRIVATE_LIBRARIES PkgCo
 grapevine_component(ordering DEPENDS delivery PRIVATE_LIBRARIES nlohmann_json::nlohmann_json)
 grapevine_component(simulation DEPENDS node ordering)
 grapevine_component(testnet DEPENDS wire crypto PRIVATE_LIBRARIES OpenSSL::Crypto)
-grapevine_component(scenario DEPENDS simulation webui testnet PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
-include(${PROJECT_SOURCE_DIR}/cmake/GrapevineScenarios.cmake)
+if(NOT GRAPEVINE_CI_BUILD STREQUAL "tsan")  # No scenario has threads.
+  grapevine_component(scenario DEPENDS simulation webui testnet PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
+  include(${PROJECT_SOURCE_DIR}/cmake/GrapevineScenarios.cmake)
+endif()
 add_subdirectory(${PROJECT_SOURCE_DIR}/testing ${PROJECT_BINARY_DIR}/testing)
 
 if(PROJECT_IS_TOP_LEVEL)
   grapevine_component(standalone DEPENDS ordering runtime)
-  grapevine_component(client DEPENDS ca ordering runtime testnet LIBRARIES nlohmann_json::nlohmann_json)
-  grapevine_component(admin DEPENDS client)
-  grapevine_component(reconfig DEPENDS client)
-  grapevine_component(project DEPENDS reconfig PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
-  grapevine_component(dev DEPENDS admin project standalone)
-  grapevine_component(deploy DEPENDS dev PRIVATE_LIBRARIES OpenSSL::Crypto)
-  grapevine_component(cli DEPENDS deploy scenario LIBRARIES CLI11::CLI11 PRIVATE_LIBRARIES OpenSSL::Crypto ${GRAPEVINE_YAML})
-  # The builder of development networks is two texts in the program.
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/dev/builder.sh tools/dev/sources/node_build.cjs)
-  file(READ tools/dev/builder.sh BUILDER_SCRIPT)
-  file(READ tools/dev/sources/node_build.cjs NODE_BUILD_SCRIPT)
-  configure_file(tools/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
-  target_sources(grapevine_dev PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
-  grapevine_page(grapevine_dev tools/dev/page/browser elements.mjs values.mjs visit.mjs known_calls.mjs chain.mjs keys.mjs
-                 query.mjs call_form.mjs channel.mjs calls.mjs activity.mjs main.mjs)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/dev/check/clock.sh tools/dev/check/conditions.cjs
-               tools/dev/check/imports.cjs tools/dev/check/errors.cjs)
-  file(READ tools/dev/check/errors.cjs ERRORS_SCRIPT)
-  file(READ tools/dev/check/conditions.cjs CONDITIONS_SCRIPT)
-  file(READ tools/dev/check/imports.cjs IMPORTS_SCRIPT)
-  file(READ tools/dev/check/clock.sh CLOCK_SCRIPT)
-  configure_file(tools/dev/check/clock_script.cc.in ${CMAKE_BINARY_DIR}/clock_script.cc @ONLY)
-  target_sources(grapevine_dev PRIVATE ${CMAKE_BINARY_DIR}/clock_script.cc)
-  include(${PROJECT_SOURCE_DIR}/cmake/GrapevineStarters.cmake)
-  # As of the last time that this ran; empty outside of a repository.
-  execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
-                  OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-  add_executable(grapevine tools/cli/main/main.cc)
-  target_link_libraries(grapevine PRIVATE grapevine_cli OpenSSL::Crypto)
-  target_compile_definitions(grapevine PRIVATE GRAPEVINE_VERSION="${PROJECT_VERSION}"
-    GRAPEVINE_COMMIT="${commit}")
-  if(NOT GRAPEVINE_SANITIZE)  # Sanitizers bring their own allocator.
-    find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
-    target_link_libraries(grapevine PRIVATE ${JEMALLOC_LIBRARY})
+  if(NOT GRAPEVINE_CI_BUILD MATCHES "^(asan|tsan)$")  # Without --full, CI's sanitizers check only the peer.
+    include(tools/tools.cmake)
   endif()
-  target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
   if(GRAPEVINE_JOIN_LIBRARIES)
     grapevine_join(gossip base wire crypto pairing msp comm spreading membership channel ledger statetransfer election
                    delivery config simulation)
-    if(GRAPEVINE_TEST_TOOLS)
-      grapevine_join(tools ca ordering webui testnet scenario client admin reconfig project dev deploy cli)
-    else()  # The tests of the peer need only these.
-      grapevine_join(tools ordering webui testnet)
-    endif()
+    grapevine_join(tools ca ordering webui testnet scenario client admin reconfig project dev deploy cli)
     grapevine_join(peer services node rpc os embedding http database datafolder launching operations runtime
                    standalone)
     grapevine_join(state encoding state query validation chaincode endorsement committer privatestore privatedata)
@@ -111,7 +75,6 @@ if(PROJECT_IS_TOP_LEVEL)
       set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/joined/gossip.cc PROPERTIES COMPILE_OPTIONS -O1)
     endif()
   endif()
-  install(TARGETS grapevine COMPONENT program)
   grapevine_install(base encoding webui wire crypto pairing msp comm spreading membership channel ledger state query validation
                     chaincode committer privatestore endorsement services statetransfer privatedata election delivery config
                     node ordering simulation testing rpc os embedding http database datafolder launching operations runtime)

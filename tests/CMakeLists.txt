@@ -22,158 +22,166 @@ target_link_libraries(grapevine_test_support PUBLIC grapevine_paths grapevine_ba
 
 include(GrapevineTest)
 
-# Compiling takes most of the time of the basic tests, so they leave out the unit of these folders.
-set(GRAPEVINE_EXTENDED_FOLDERS "os|http|database|datafolder|launching|operations|embedding|standalone|runtime|rpc|token|couchdb|client|admin|reconfig|project|dev|deploy|cli")
-
 # Tests and the golden programs read large recordings, so this one file is optimised.
 add_library(grapevine_golden_folder OBJECT chain/validation/golden_folder.cc)
 target_compile_options(grapevine_golden_folder PRIVATE -O1)
 target_link_libraries(grapevine_golden_folder PUBLIC grapevine_validation nlohmann_json::nlohmann_json)
 target_include_directories(grapevine_golden_folder PUBLIC ${GRAPEVINE_TEST_ROOTS})
 
-grapevine_test(base DEPENDS base simulation LABELS unit)
-grapevine_test(encoding DEPENDS encoding LABELS unit)
-grapevine_test(webui DEPENDS webui LABELS unit)
-grapevine_test(wire DEPENDS wire crypto LABELS unit)
-grapevine_test(crypto DEPENDS crypto LIBRARIES OpenSSL::Crypto LABELS unit)
-if(TARGET crypto_test)
-  add_test(NAME crypto-without-ifma COMMAND $<IF:$<TARGET_EXISTS:all_tests>,${CMAKE_CURRENT_BINARY_DIR}/all_tests,$<TARGET_FILE:crypto_test>>
-           --folder=crypto --gtest_brief=1)
-  set_tests_properties(crypto-without-ifma PROPERTIES LABELS unit ENVIRONMENT GRAPEVINE_IFMA=0)
-  grapevine_extended(crypto-without-ifma)
+# These folders test src/common.
+grapevine_test(base BUILD basic DEPENDS base simulation LABELS unit)
+grapevine_test(encoding BUILD basic DEPENDS encoding LABELS unit)
+grapevine_test(wire BUILD basic DEPENDS wire crypto LABELS unit)
+grapevine_test(crypto BUILD basic DEPENDS crypto LIBRARIES OpenSSL::Crypto LABELS unit)
+if(crypto_command)
+  grapevine_add_test(crypto-without-ifma BUILD asan COMMAND ${crypto_command} LABELS unit ENVIRONMENT GRAPEVINE_IFMA=0)
   add_subdirectory(common/crypto/emulated)
 endif()
-if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that a sanitizer could watch.
+if(crypto_command AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that a sanitizer could watch.
   set(crypto_library grapevine_crypto)
   if(GRAPEVINE_JOIN_LIBRARIES)  # The joined library would take minutes to disassemble.
     set(crypto_library crypto_alone)
     file(GLOB crypto_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/common/crypto/*.cc)
     add_library(crypto_alone STATIC ${crypto_sources})
     target_link_libraries(crypto_alone PRIVATE grapevine_crypto)
-    grapevine_extended(TARGETS crypto_alone)
   endif()
-  add_test(NAME crypto-symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/common/crypto/symbols_test.sh $<TARGET_FILE:${crypto_library}>)
-  set_tests_properties(crypto-symbols PROPERTIES LABELS static SKIP_RETURN_CODE 77)
-  grapevine_extended(crypto-symbols)
+  grapevine_add_test(crypto-symbols BUILD extended LABELS static PROPERTIES SKIP_RETURN_CODE 77
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/common/crypto/symbols_test.sh $<TARGET_FILE:${crypto_library}>)
 endif()
-grapevine_test(pairing DEPENDS pairing LIBRARIES PkgConfig::GMP LABELS unit)
-grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit EXTENDED "GoX509Oracle.*"
-  THREADED certificate_test.cc)
-grapevine_test(comm DEPENDS comm simulation LABELS unit)
-grapevine_test(spreading DEPENDS spreading simulation LABELS unit)
-grapevine_test(membership DEPENDS membership simulation LABELS unit)
-grapevine_test(channel DEPENDS channel simulation LABELS unit)
-grapevine_test(ledger DEPENDS ledger simulation runtime LABELS unit)
-grapevine_test(state DEPENDS state simulation runtime LABELS unit)
-grapevine_test(query DEPENDS query LABELS unit)
-grapevine_test(validation DEPENDS validation simulation runtime testnet golden_folder SOURCES msp/certificate_maker.cc LIBRARIES OpenSSL::Crypto LABELS unit)
-grapevine_test(committer DEPENDS committer simulation runtime testnet golden_folder LABELS unit)
-grapevine_test(privatestore DEPENDS privatestore simulation testnet LABELS unit)
-grapevine_test(privatedata DEPENDS privatedata simulation testnet LABELS unit)
-grapevine_test(services DEPENDS services simulation runtime testnet golden_folder LABELS loopback THREADED loopback_test.cc)
-grapevine_test(chaincode DEPENDS chaincode simulation LIBRARIES PkgConfig::ARCHIVE LABELS unit)
-grapevine_test(endorsement DEPENDS endorsement node simulation runtime golden_folder LABELS unit)
-grapevine_test(statetransfer DEPENDS statetransfer simulation LABELS unit)
-grapevine_test(election DEPENDS election simulation LABELS unit)
-grapevine_test(delivery DEPENDS delivery simulation LABELS unit)
-grapevine_test(ordering DEPENDS ordering simulation testnet LABELS unit)
-grapevine_test(config DEPENDS config LABELS unit)
-grapevine_test(node DEPENDS node simulation testnet golden_folder LIBRARIES PkgConfig::ARCHIVE LABELS unit)
-grapevine_test(simulation DEPENDS simulation LABELS unit)
-# This part of the swarm has the seeds 1 and 13, whose networks have applications.
-grapevine_test(scenario DEPENDS scenario LABELS unit SHARDS 2
-  BASIC "Part/SwarmTest.*/1:ScenarioApplications.AHung*:HistoryCheckTest.*")
-grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 4 BASIC "CitizenScenario.*:Promises.*:StalledWorkTest.*")
-grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LABELS unit)
-grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
-grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*"
-  IO_THREADS "-*/cpp:Crossing*:*SessionTest.*:GoCertificates.*")
-grapevine_test(os DEPENDS runtime testnet simulation LABELS loopback)
-grapevine_test(http DEPENDS http LABELS loopback)
-grapevine_test(database DEPENDS database simulation LIBRARIES leveldb::leveldb PkgConfig::ROCKSDB LABELS loopback)
-grapevine_test(datafolder DEPENDS runtime simulation testnet LIBRARIES leveldb::leveldb LABELS loopback EXTENDED "GoLevelDbTest.*")
-grapevine_test(launching DEPENDS runtime simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc LIBRARIES PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback)
-grapevine_test(operations DEPENDS runtime simulation LABELS loopback)
-grapevine_test(embedding DEPENDS embedding runtime simulation testnet LABELS loopback)
-grapevine_test(standalone DEPENDS standalone simulation testnet SOURCES rpc/stream_probe.cc LABELS loopback)
-grapevine_test(runtime DEPENDS runtime standalone simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc database/read_errors.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB OpenSSL::Crypto LABELS loopback SHARDS 2 EXTENDED "*.ASetMayBeAsLargeAsAMessage")
-grapevine_test(token DEPENDS runtime testnet LABELS loopback)
-if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
-  grapevine_test(style LABELS static EXTENDED SourceTree.IsFormatted)
-endif()
-if(TARGET grapevine_cli AND GRAPEVINE_TEST_TOOLS)
-  grapevine_test(client DEPENDS client simulation LABELS unit)
-  grapevine_test(admin DEPENDS admin simulation LABELS unit)
-  grapevine_test(reconfig DEPENDS reconfig LABELS unit)
-  grapevine_test(project DEPENDS cli LABELS loopback)
-  grapevine_test(dev DEPENDS cli simulation LABELS loopback SHARDS 2)
-  grapevine_test(deploy DEPENDS deploy LABELS unit)
-  grapevine_test(cli DEPENDS cli simulation LABELS loopback SHARDS 2)
-endif()
+grapevine_test(pairing BUILD basic DEPENDS pairing LIBRARIES PkgConfig::GMP LABELS unit)
+grapevine_test(msp BUILD basic DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit
+  PART asan "GoX509Oracle.*" THREADED certificate_test.cc)
+
+# These folders test src/chain.
+grapevine_test(ledger BUILD basic DEPENDS ledger simulation runtime LABELS unit)
+grapevine_test(state BUILD basic DEPENDS state simulation runtime LABELS unit)
+grapevine_test(query BUILD basic DEPENDS query LABELS unit)
+grapevine_test(validation BUILD basic DEPENDS validation simulation runtime testnet golden_folder
+  SOURCES msp/certificate_maker.cc LIBRARIES OpenSSL::Crypto LABELS unit)
+grapevine_test(committer BUILD asan DEPENDS committer simulation runtime testnet golden_folder LABELS unit)
+grapevine_test(privatestore BUILD basic DEPENDS privatestore simulation testnet LABELS unit FEW_SEEDS)
 add_executable(golden_chains chain/validation/program/golden_chains.cc)
 target_link_libraries(golden_chains PRIVATE grapevine_golden_folder)
-set(replay_sources program/golden_endorsements.cc differences.cc played_chaincode.cc recorded_channel.cc
-  recorded_family.cc recorded_network.cc recorded_peer.cc)
-list(TRANSFORM replay_sources PREPEND execution/endorsement/)
-add_executable(golden_endorsements ${replay_sources})
-target_link_libraries(golden_endorsements PRIVATE grapevine_endorsement grapevine_node grapevine_simulation
-  grapevine_runtime grapevine_golden_folder)
 file(GLOB couchdb_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/chain/couchdb/answers/*.cc)
 add_library(grapevine_couchdb_answers STATIC ${couchdb_sources})
 target_link_libraries(grapevine_couchdb_answers PUBLIC grapevine_simulation grapevine_testnet PkgConfig::ARCHIVE nlohmann_json::nlohmann_json)
 target_include_directories(grapevine_couchdb_answers PUBLIC ${GRAPEVINE_TEST_ROOTS})
 add_executable(couchdb_answers chain/couchdb/program/couchdb_answers.cc execution/endorsement/recorded_channel.cc)
 target_link_libraries(couchdb_answers PRIVATE grapevine_couchdb_answers)
-if(GRAPEVINE_ALL_FOLDERS)  # Otherwise all_tests would need that library.
-  grapevine_test(couchdb DEPENDS couchdb_answers SOURCES endorsement/recorded_channel.cc LABELS unit)
+if(asan IN_LIST GRAPEVINE_BUILDS)  # Otherwise all_tests would need that library.
+  grapevine_test(couchdb BUILD asan DEPENDS couchdb_answers SOURCES endorsement/recorded_channel.cc LABELS unit)
 endif()
-if(TARGET couchdb_test)
+if(couchdb_command)
   # The numbers are fixed, so that no rule begins to exclude more unnoticed.
-  add_test(NAME couchdb_answers COMMAND couchdb_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/couchdb)
-  set_tests_properties(couchdb_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 685 as recorded, 58 excluded, 0 different")
-  grapevine_extended(couchdb_answers)
+  grapevine_add_test(couchdb_answers BUILD asan COMMAND couchdb_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/couchdb LABELS unit
+    PROPERTIES PASS_REGULAR_EXPRESSION ": 685 as recorded, 58 excluded, 0 different")
 endif()
-grapevine_test(ca DEPENDS ca simulation LIBRARIES OpenSSL::Crypto LABELS unit)
-if(TARGET ca_test)
+
+# These folders test src/gossip.
+grapevine_test(comm BUILD basic DEPENDS comm simulation LABELS unit)
+grapevine_test(spreading BUILD basic DEPENDS spreading simulation LABELS unit)
+grapevine_test(membership BUILD basic DEPENDS membership simulation LABELS unit)
+grapevine_test(channel BUILD basic DEPENDS channel simulation LABELS unit)
+grapevine_test(privatedata BUILD basic DEPENDS privatedata simulation testnet LABELS unit FEW_SEEDS)
+grapevine_test(statetransfer BUILD basic DEPENDS statetransfer simulation LABELS unit)
+grapevine_test(election BUILD basic DEPENDS election simulation LABELS unit)
+grapevine_test(scenarios BUILD extended DEPENDS simulation LABELS unit SHARDS 4
+  PART basic "CitizenScenario.*:Promises.*:StalledWorkTest.*")
+grapevine_test(transcripts BUILD basic DEPENDS simulation SOURCES msp/fixture_network.cc LABELS unit)
+
+# These folders test src/execution.
+grapevine_test(chaincode BUILD basic DEPENDS chaincode simulation LIBRARIES PkgConfig::ARCHIVE LABELS unit)
+grapevine_test(endorsement BUILD basic DEPENDS endorsement node simulation runtime golden_folder LABELS unit)
+set(replay_sources program/golden_endorsements.cc differences.cc played_chaincode.cc recorded_channel.cc
+  recorded_family.cc recorded_network.cc recorded_peer.cc)
+list(TRANSFORM replay_sources PREPEND execution/endorsement/)
+add_executable(golden_endorsements ${replay_sources})
+target_link_libraries(golden_endorsements PRIVATE grapevine_endorsement grapevine_node grapevine_simulation
+  grapevine_runtime grapevine_golden_folder)
+
+# These folders test src/platform.
+grapevine_test(rpc BUILD asan DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc
+  LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback PART asan "Grpc/*")
+if(rpc_command)
+  grapevine_add_test(rpc-io-threads BUILD tsan LABELS loopback ENVIRONMENT GRAPEVINE_TEST_IO_THREADS=1
+    COMMAND ${rpc_command} --gtest_filter=-*/cpp:Crossing*:*SessionTest.*:GoCertificates.*)
+  add_subdirectory(oracles)
+endif()
+grapevine_test(os BUILD asan DEPENDS runtime simulation testnet LABELS loopback)
+grapevine_test(http BUILD asan DEPENDS http LABELS loopback)
+grapevine_test(database BUILD asan DEPENDS database simulation LIBRARIES leveldb::leveldb PkgConfig::ROCKSDB LABELS loopback)
+
+# These folders test src/peer.
+grapevine_test(webui BUILD basic DEPENDS webui LABELS unit)
+grapevine_test(services BUILD basic DEPENDS services simulation runtime testnet golden_folder LABELS loopback
+  THREADED loopback_test.cc)
+grapevine_test(delivery BUILD basic DEPENDS delivery simulation LABELS unit)
+grapevine_test(config BUILD basic DEPENDS config LABELS unit)
+grapevine_test(node BUILD basic DEPENDS node simulation testnet golden_folder LIBRARIES PkgConfig::ARCHIVE LABELS unit)
+grapevine_test(datafolder BUILD asan DEPENDS runtime simulation testnet LIBRARIES leveldb::leveldb LABELS loopback
+  PART asan "GoLevelDbTest.*")
+grapevine_test(launching BUILD asan DEPENDS runtime simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc
+  LIBRARIES PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback)
+grapevine_test(operations BUILD asan DEPENDS runtime simulation LABELS loopback)
+grapevine_test(embedding BUILD asan DEPENDS embedding runtime simulation testnet LABELS loopback)
+grapevine_test(runtime BUILD asan DEPENDS runtime standalone simulation testnet
+  SOURCES msp/certificate_maker.cc rpc/stream_probe.cc database/read_errors.cc privatedata/custody_model.cc
+          privatedata/custody_sequences.cc
+  LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB OpenSSL::Crypto LABELS loopback SHARDS 2
+  PART asan "*.ASetMayBeAsLargeAsAMessage")
+grapevine_test(token BUILD asan DEPENDS runtime testnet LABELS loopback)
+
+# These folders test src/orderer.
+grapevine_test(ordering BUILD asan DEPENDS ordering simulation testnet LABELS unit)
+grapevine_test(standalone BUILD asan DEPENDS standalone simulation testnet SOURCES rpc/stream_probe.cc LABELS loopback)
+
+# These folders test src/simulator.
+grapevine_test(simulation BUILD basic DEPENDS simulation LABELS unit)
+# The basic part of the swarm has the seeds 1 and 13, whose networks have applications.
+grapevine_test(scenario BUILD asan DEPENDS scenario LABELS unit SHARDS 2 FEW_SEEDS
+  PART basic "Part/SwarmTest.*/1:ScenarioApplications.AHung*:HistoryCheckTest.*")
+grapevine_test(testnet BUILD asan DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
+
+# These folders test src/tools.
+if(TARGET grapevine)
+  grapevine_test(ca BUILD extended DEPENDS ca simulation LIBRARIES OpenSSL::Crypto LABELS unit)
+  grapevine_test(client BUILD extended DEPENDS client simulation LABELS unit)
+  grapevine_test(admin BUILD extended DEPENDS admin simulation LABELS unit)
+  grapevine_test(reconfig BUILD extended DEPENDS reconfig LABELS unit)
+  grapevine_test(project BUILD extended DEPENDS cli LABELS loopback)
+  grapevine_test(dev BUILD extended DEPENDS cli simulation LABELS loopback SHARDS 2)
+  grapevine_test(deploy BUILD extended DEPENDS deploy LABELS unit)
+  grapevine_test(cli BUILD extended DEPENDS cli simulation LABELS loopback SHARDS 2)
+endif()
+if(ca_command)
   add_executable(ca_answers tools/ca/program/ca_answers.cc tools/ca/recorded_client.cc)
   target_link_libraries(ca_answers PRIVATE grapevine_ca grapevine_testing OpenSSL::Crypto nlohmann_json::nlohmann_json)
   target_include_directories(ca_answers PRIVATE ${GRAPEVINE_TEST_ROOTS})
-  add_test(NAME ca_answers COMMAND ca_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/ca)
-  set_tests_properties(ca_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 129 as recorded, 0 without Fabric's flaw, 0 different")
-  grapevine_extended(ca_answers TARGETS ca_answers)
-  grapevine_leave_to_asan(ca_answers TARGETS ca_answers)
+  grapevine_add_test(ca_answers BUILD extended COMMAND ca_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/ca LABELS unit
+    PROPERTIES PASS_REGULAR_EXPRESSION ": 129 as recorded, 0 without Fabric's flaw, 0 different")
 endif()
-if(GRAPEVINE_JOIN_LIBRARIES AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata AND TEST privatestore)  # These are slow without optimisation; `optimised` tries all seeds.
-  set_property(TEST scenario-basic scenario-1 scenario-2 privatedata privatestore APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
+
+if(NOT GRAPEVINE_SANITIZE)  # These tests run no code that a sanitizer could watch.
+  # The linter checks the format of changed files.
+  grapevine_test(style BUILD basic LABELS static PART sweeps SourceTree.IsFormatted)
+  add_subdirectory(comparison)
+  add_subdirectory(interop)
 endif()
+
 if(GRAPEVINE_JOIN_TESTS)
-  grapevine_join_tests(gossip "comm|spreading|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|privatestore|scenarios|scenario|simulation")
-  grapevine_join_tests(runtime "${GRAPEVINE_EXTENDED_FOLDERS}")
-  grapevine_join_tests(rest "[a-z]+")
+  grapevine_join_tests(gossip basic "comm|spreading|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|privatestore|scenarios|scenario|simulation")
+  grapevine_join_tests(rest basic "[a-z]+")
+  grapevine_join_tests(peer asan "[a-z]+")
+  grapevine_join_tests(tools extended "[a-z]+")
 endif()
-grapevine_extended(committer ordering ca testnet)  # These are slow until gossip is optimised.
-grapevine_leave_to_asan(committer ordering ca testnet scenario-1 scenario-2 msp-extended crypto-without-ifma)
-grapevine_leave_to(extended scenarios-1 scenarios-2 scenarios-3 scenarios-4)
-grapevine_leave_to(tsan rpc-io-threads)
-grapevine_leave_to(sweeps style-extended)  # The linter checks the format of changed files.
-if(GRAPEVINE_EXTENDED_TESTS AND TEST rpc)
-  add_subdirectory(oracles)
-endif()
-add_subdirectory(comparison)
-add_subdirectory(interop)
-# No test runs these programs. The phase `programs` of .ci/run builds them.
-if(GRAPEVINE_JOIN_TESTS OR GRAPEVINE_SANITIZE OR GRAPEVINE_TEST_FOLDERS OR NOT GRAPEVINE_EXTENDED_TESTS)
-  set_target_properties(golden_chains golden_endorsements fabric_comm event_listeners PROPERTIES EXCLUDE_FROM_ALL ON)
-endif()
-if(NOT TARGET couchdb_test)  # These have one thread.
-  set_target_properties(couchdb_answers grapevine_couchdb_answers PROPERTIES EXCLUDE_FROM_ALL ON)
-endif()
-if(TARGET grapevine AND GRAPEVINE_TEST_TOOLS)
+
+# These folders test the program as a process.
+if(TARGET grapevine)
   add_subdirectory(dev)
-  add_subdirectory(npm)
   add_subdirectory(peer_command)
   add_subdirectory(processes)
 endif()
 if(TARGET grapevine AND NOT GRAPEVINE_SANITIZE)
+  add_subdirectory(npm)
   add_subdirectory(page)
 endif()

@@ -1,47 +1,38 @@
 # `grapevine dev` as developers use it, with a chaincode and the official gateway client from npm.
-add_test(NAME dev COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR}
-         $<TARGET_FILE:store_chaincode>)
-set_tests_properties(dev PROPERTIES LABELS loopback TIMEOUT 1800 COST 30)
-add_test(NAME dev-earlier-folder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_folder_test.sh $<TARGET_FILE:grapevine>
-         $<TARGET_FILE:store_chaincode> ${PROJECT_SOURCE_DIR}/tests/data)
-set_tests_properties(dev-earlier-folder PROPERTIES LABELS loopback TIMEOUT 600 COST 10 SKIP_RETURN_CODE 77)
-add_test(NAME dev-deploy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
-set_tests_properties(dev-deploy PROPERTIES LABELS loopback TIMEOUT 600 COST 10)
-add_test(NAME dev-fork COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fork_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
-set_tests_properties(dev-fork PROPERTIES LABELS loopback TIMEOUT 600 COST 10)
-if(NOT GRAPEVINE_SANITIZE)
-  foreach(part JavaScript Go page)
-    add_test(NAME dev-check-${part} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check/check_test.sh $<TARGET_FILE:grapevine>
-             ${PROJECT_SOURCE_DIR} ${part})
-    set_tests_properties(dev-check-${part} PROPERTIES LABELS loopback TIMEOUT 1800 COST 60 SKIP_RETURN_CODE 77)
-  endforeach()
-  add_test(NAME dev-packing COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packing_test.sh $<TARGET_FILE:grapevine>)
-  set_tests_properties(dev-packing PROPERTIES TIMEOUT 600 COST 10)
-  grapevine_extended(dev-check-page dev-packing)
-endif()
-add_test(NAME dev-ca COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ca_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
-set_tests_properties(dev-ca PROPERTIES LABELS loopback TIMEOUT 900 COST 15)
-add_test(NAME dev-proxy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/proxy_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
-set_tests_properties(dev-proxy PROPERTIES LABELS loopback TIMEOUT 900 COST 10 SKIP_RETURN_CODE 77)
-if(NOT GRAPEVINE_SANITIZE)
-  add_test(NAME dev-builder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/builder_test.sh ${PROJECT_SOURCE_DIR})
-  set_tests_properties(dev-builder PROPERTIES TIMEOUT 600)
-  foreach(language node go)
-    add_test(NAME dev-faulty-${language} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/faulty/faulty_test.sh $<TARGET_FILE:grapevine>
-             ${PROJECT_SOURCE_DIR} ${language})
-    set_tests_properties(dev-faulty-${language} PROPERTIES LABELS loopback TIMEOUT 900 SKIP_RETURN_CODE 77)
-  endforeach()
-endif()
-grapevine_extended(dev dev-deploy dev-fork dev-earlier-folder dev-check-JavaScript dev-check-Go dev-ca dev-proxy dev-builder dev-faulty-node dev-faulty-go)
+grapevine_add_test(dev BUILD extended LABELS loopback PROPERTIES TIMEOUT 1800 COST 30
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} $<TARGET_FILE:store_chaincode>)
+grapevine_add_test(dev-earlier-folder BUILD extended LABELS loopback PROPERTIES TIMEOUT 600 COST 10 SKIP_RETURN_CODE 77
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_folder_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>
+          ${PROJECT_SOURCE_DIR}/tests/data)
+grapevine_add_test(dev-deploy BUILD extended LABELS loopback PROPERTIES TIMEOUT 600 COST 10
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
+grapevine_add_test(dev-fork BUILD extended LABELS loopback PROPERTIES TIMEOUT 600 COST 10
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fork_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
+grapevine_add_test(dev-ca BUILD extended LABELS loopback PROPERTIES TIMEOUT 900 COST 15
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ca_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+grapevine_add_test(dev-proxy BUILD extended LABELS loopback PROPERTIES TIMEOUT 900 COST 10 SKIP_RETURN_CODE 77
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/proxy_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 
-if(NOT GRAPEVINE_SANITIZE)
-  add_test(NAME go COMMAND ${PROJECT_SOURCE_DIR}/tests/go/go_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
-  add_test(NAME dev-java COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/java_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
-  set_tests_properties(go dev-java PROPERTIES LABELS loopback TIMEOUT 1800 COST 30 SKIP_RETURN_CODE 77)
-  # The first of these fills Go's cache for the other.
-  set_tests_properties(go dev-faulty-go PROPERTIES RESOURCE_LOCK go-cache)
+if(GRAPEVINE_SANITIZE)
+  return()
 endif()
-grapevine_extended(go dev-java)
-grapevine_leave_to_asan(dev-deploy dev-ca)
-grapevine_leave_to(extended dev dev-fork dev-earlier-folder dev-proxy)
-grapevine_leave_to(sweeps dev-java dev-check-Go dev-check-page)
+
+grapevine_add_test(dev-check-JavaScript BUILD extended LABELS loopback PROPERTIES TIMEOUT 1800 COST 60 SKIP_RETURN_CODE 77
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check/check_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} JavaScript)
+grapevine_add_test(dev-check-Go BUILD sweeps LABELS loopback PROPERTIES TIMEOUT 1800 COST 60 SKIP_RETURN_CODE 77
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check/check_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} Go)
+grapevine_add_test(dev-check-page BUILD sweeps LABELS loopback PROPERTIES TIMEOUT 1800 COST 60 SKIP_RETURN_CODE 77
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check/check_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} page)
+grapevine_add_test(dev-packing BUILD extended PROPERTIES TIMEOUT 600 COST 10
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packing_test.sh $<TARGET_FILE:grapevine>)
+grapevine_add_test(dev-builder BUILD extended PROPERTIES TIMEOUT 600
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/builder_test.sh ${PROJECT_SOURCE_DIR})
+grapevine_add_test(dev-faulty-node BUILD extended LABELS loopback PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/faulty/faulty_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} node)
+grapevine_add_test(dev-java BUILD sweeps LABELS loopback PROPERTIES TIMEOUT 1800 COST 30 SKIP_RETURN_CODE 77
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/java_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+# The first of these fills Go's cache for the other.
+grapevine_add_test(dev-faulty-go BUILD extended LABELS loopback PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 RESOURCE_LOCK go-cache
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/faulty/faulty_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} go)
+grapevine_add_test(go BUILD extended LABELS loopback PROPERTIES TIMEOUT 1800 COST 30 SKIP_RETURN_CODE 77 RESOURCE_LOCK go-cache
+  COMMAND ${PROJECT_SOURCE_DIR}/tests/go/go_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})

@@ -8,7 +8,5 @@ target_compile_definitions(emulated_lanes_test PRIVATE GRAPEVINE_EMULATED_LANES 
 target_link_libraries(emulated_lanes_test PRIVATE grapevine_crypto grapevine_test_support OpenSSL::Crypto PkgConfig::GMP)
 # The arithmetic needs the optimiser to be quick. Its vectors never leave the file, so their ABI does not matter.
 set_source_files_properties(lanes.cc PROPERTIES COMPILE_OPTIONS "-O1;-Wno-psabi")
-add_test(NAME crypto-emulated-lanes COMMAND emulated_lanes_test --gtest_brief=1)
-set_tests_properties(crypto-emulated-lanes PROPERTIES LABELS unit ENVIRONMENT "GRAPEVINE_IFMA=1;GRAPEVINE_QUICK=1")
-grapevine_extended(crypto-emulated-lanes TARGETS emulated_lanes_test)
-grapevine_leave_to_asan(crypto-emulated-lanes TARGETS emulated_lanes_test)
+grapevine_add_test(crypto-emulated-lanes BUILD asan LABELS unit ENVIRONMENT GRAPEVINE_IFMA=1 GRAPEVINE_QUICK=1
+  COMMAND emulated_lanes_test --gtest_brief=1)
