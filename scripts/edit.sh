@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Compiles what an edit has changed, and runs the tests of one folder, with three seeds unless GRAPEVINE_MAX_SEEDS is set.
 #   scripts/edit.sh FOLDER [GOOGLETEST_OPTION...]     for example: scripts/edit.sh comm --gtest_filter='Demultiplexer*'
+# Without options, the cases run side by side, and the long ones are shortened.
 # The folder's library and tests are compiled file by file, and every other library as one unit.
 # The program, build/edit/tests/FOLDER_test, has full debug information.
 # shellcheck source=scripts/common.sh
@@ -15,4 +16,10 @@ if [ -f "$builds/edit/build.ninja" ] && grep -qx "GRAPEVINE_EDITED:STRING=$name"
 else
   build edit "-DGRAPEVINE_EDITED=$name" -- "${name}_test"
 fi
-GRAPEVINE_MAX_SEEDS=${GRAPEVINE_MAX_SEEDS:-3} exec "$builds/edit/tests/${name}_test" --gtest_brief=1 "${@:2}"
+export GRAPEVINE_MAX_SEEDS=${GRAPEVINE_MAX_SEEDS:-3}
+tests=("$builds/edit/tests/${name}_test" --gtest_brief=1)
+[ $# -eq 1 ] || exec "${tests[@]}" "${@:2}"
+# Many tests wait for sockets and processes, so more run than there are cores.
+shards=$(($(nproc) + 1))
+seq 0 $((shards - 1)) | xargs -P "$shards" -I{} env GRAPEVINE_QUICK=1 GTEST_TOTAL_SHARDS="$shards" GTEST_SHARD_INDEX={} "${tests[@]}" ||
+  fail "some tests of $name have failed"
