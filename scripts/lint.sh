@@ -6,7 +6,7 @@
 #   scripts/lint.sh --release    what differs from the last release, with the checks of --changed
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
-# finds nothing. Headers are compiled by themselves, too, as for a program that includes them first; with --changed only the installed ones.
+# finds nothing. Each file of the libraries and their tests is also compiled by itself, which finds missing includes.
 # What has passed before with the same content is not checked again (remembered.sh).
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
@@ -90,32 +90,42 @@ renice -n 19 -p $$ >/dev/null || true
 build lint -- grapevine_proto  # the compiler's commands as clang understands them, and the generated headers
 # These are the settings of malloc that the build gives the compiler.
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=0x4000000
-source_includes=(src/*/ testing)
+groups=(src/*/)
+includes=("${groups[@]/#/-I}" -Itesting "${groups[@]/#src/-Itests}" -Itests -isystem build/lint/proto
+  -isystem "$(pkg-config --variable=includedir p11-kit-1)/p11-kit-1")
 include_name() { # include_name HEADER: its path without the top folder, and without the group if it is in one
   local name=${1#*/}
   if [[ -d src/${name%%/*} ]]; then name=${name#*/}; fi
   echo "$name"
 }
-compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-22 "$(gcc_library_option)" -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header
-  "${source_includes[@]/#/-I}" -isystem build/lint/proto)
-for file in "${files[@]}"; do
-  [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
-  [ -z "$base" ] || grep -qE "^$(include_name "$file")( |$)" cmake/installed_headers.txt || continue
-  if has_new_code "$file"; then printf '%s\n' "$file"; fi
-done | "${compile[@]}" -x c++
-# No test builds the benchmarks. clang-tidy compiles those that have new code.
-if [ -n "$base" ]; then
-  groups=(src/*/)
-  for file in bench/*/*.cc; do has_new_code "$file" || printf '%s\n' "$file"; done |
-    "${compile[@]}" -Itests "${groups[@]/#src/-Itests}" -x c++
-fi
-
-# The sources of a joined unit are checked in a unit beside it that has only those to check.
-find build/lint -name '*.part.cc' -delete
 # The build folder may also hold units of an earlier layout, which the compiler's commands do not name.
 current_units() { find build/lint "$@" | grep -oFf - build/lint/compile_commands.json | sort -u; }
 mapfile -t joined < <(current_units -path '*/joined/*.cc')
 mapfile -t together < <(current_units -name 'unity_*_cxx.cxx')
+
+# In a joined unit, a file can use what an earlier file has included. So each file is compiled by itself here.
+declare -A is_listed=()
+for file in "${files[@]}"; do is_listed[$file]=1; done
+is_only_moved() { [ -n "${former_name[$1]:-}" ] && git show "$base:${former_name[$1]}" | cmp -s - "$1"; }
+{
+  for file in "${files[@]}"; do
+    if is_only_moved "$file"; then continue; fi
+    case $file in
+      *_impl.h) ;; # These come with the headers that they implement.
+      @(src|testing|tests)/*.h) [ -n "${is_listed[${file%.h}.cc]:-}" ] || echo "$file" ;; # A source includes its header first.
+      testing/*.cc) echo "$file" ;;
+      *) if grep -qF "\"$file\"" "${joined[@]}"; then echo "$file"; fi ;;
+    esac
+  done
+  # No test builds the benchmarks. clang-tidy compiles those that have new code.
+  if [ -n "$base" ]; then
+    for file in bench/*/*.cc; do has_new_code "$file" || echo "$file"; done
+  fi
+} | xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-22 "$(gcc_library_option)" -std=c++23 -fsyntax-only \
+  -Wall -Wextra -Wshadow -Werror -Wno-pragma-once-outside-header -Wno-unused-const-variable -Wno-unused-function "${includes[@]}" -x c++
+
+# The sources of a joined unit are checked in a unit beside it that has only those to check.
+find build/lint -name '*.part.cc' -delete
 units=()
 for file in "${files[@]}"; do
   [[ $file != scripts/mutants/* ]] || continue # CMake does not build these, and CI lacks the headers of LLVM.
