@@ -604,7 +604,7 @@ constexpr ReplacedPart kReplaced[] = {
     {"peer.gossip.ignoreSecurity", kEarly, "remove it"},
     {"peer.gossip.skipHandshake", kEarly, "remove it"},
     {"grapevine.compatibility", "is retired: all peers have the same defaults",
-     "remove it once you will not go back to 0.7; `grapevine node check --settings` shows the values in force"},
+     "remove it; `grapevine node check --settings` shows the values in force"},
     {"grapevine.alwaysCheckTimestamps", "is retired: the timestamps of proposals are always checked",
      "remove it, and raise peer.authentication.timewindow if clients' clocks differ by more"},
     {"grapevine.gossip.standbyDelivery", "is retired: standby delivery is always on", "remove it"},

@@ -36,11 +36,14 @@ inline constexpr char kSampleKind = 'w';     // bit width of a block's number ->
 inline constexpr char kRemovedKind = 'z';    // collection -> height: states below it may have values that are removed
 inline constexpr char kProofKind = 'e';      // place, hash of a key -> hash of its value in the snapshot
 
-inline constexpr char kSnapshotKeyKind = 'f';    // Only releases up to 0.7 write and read these records.
-inline constexpr char kListenerKind = 'l';       // Only releases up to 0.7 write and read this record.
 inline constexpr char kEarlierSetKind = 'a';     // place, id of an earlier ledger -> private read-write set
 inline constexpr char kEarlierLedgerKind = 'b';  // id -> EarlierLedger
 inline constexpr char kGapKind = 'y';            // a letter, collection -> see committed_gaps.cc
+
+// Releases 0.6 and 0.7 have left records of these kinds. They are deleted with the other records of their ledger, so
+// that those releases cannot apply them to another one.
+inline constexpr char kSnapshotKeyKind = 'f';
+inline constexpr char kListenerKind = 'l';
 
 // This field of a record of kMissingKind has MissingRecord::is_awaited.
 inline constexpr std::uint32_t kAwaitedField = 7;

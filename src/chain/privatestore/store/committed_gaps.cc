@@ -1,5 +1,4 @@
 // This part of CommittedStore keeps two records for each collection, which tell queries how to treat its gaps.
-// Releases up to 0.6 ignore them.
 #include <algorithm>
 #include <utility>
 

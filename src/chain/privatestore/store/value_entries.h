@@ -15,8 +15,8 @@
 
 namespace grapevine::privatestore {
 
-// A collection's record of kUseKind has this field if the indexes follow its sets. Earlier releases drop it whenever
-// they change a set.
+// A collection's record of kUseKind has this field if the indexes follow its sets. A release without indexes drops it
+// whenever it changes a set. The indexes are then built again, because they may have purged keys.
 inline constexpr std::uint32_t kIndexedUseField = 6;
 
 // One part of the work on an index handles about so many bytes, which takes some milliseconds. A record counts as so
@@ -62,7 +62,7 @@ IndexedCollection CopiesIndex();
 // expired ones does not rewrite the others.
 std::string CopiesPrefix(const std::string& channel, const SetPlace& place);
 
-// Says where an entry's value is, apart from its set. Release 0.6 takes every mark for kCopied.
+// Says where an entry's value is, apart from its set.
 enum class ValueMark : char {
   kNone = 0,
   kCopied = 'c',   // ReadCopiedValue may find it.
@@ -73,7 +73,7 @@ enum class ValueMark : char {
 struct EntryContent {
   bool carries_value() const { return mark == ValueMark::kTrusted || mark == ValueMark::kDoubted; }
 
-  std::size_t sort_key_bytes = 0;  // Releases up to 0.5 read and write only this.
+  std::size_t sort_key_bytes = 0;  // An entry of a release up to 0.5 has only this.
   ValueMark mark = ValueMark::kNone;
   base::ByteView value{};
 };
