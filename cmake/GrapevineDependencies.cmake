@@ -40,7 +40,3 @@ find_package(nlohmann_json REQUIRED)
 if(PROJECT_IS_TOP_LEVEL)
   find_package(CLI11 REQUIRED)  # the command's
 endif()
-if(GRAPEVINE_STATIC_LIBRARIES)  # packaging/peer/make_root.sh names their packages
-  set_property(TARGET PkgConfig::ROCKSDB PROPERTY INTERFACE_LINK_LIBRARIES -l:librocksdb.a snappy z bz2 lz4 zstd)
-  set_property(TARGET PkgConfig::ICU PROPERTY INTERFACE_LINK_LIBRARIES -l:libicui18n.a icuuc)
-endif()

@@ -3,8 +3,7 @@
 # grapevine_find_gcc_release(VARIABLE): the release of GCC whose standard library this build uses. base/result.h compares
 # it with that of the program.
 function(grapevine_find_gcc_release variable)
-  separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -x c++ -include version -E -dM /dev/null
+  execute_process(COMMAND ${GRAPEVINE_COMPILER_COMMAND} -x c++ -include version -E -dM /dev/null
                   OUTPUT_VARIABLE macros COMMAND_ERROR_IS_FATAL ANY)
   string(REGEX MATCH "_GLIBCXX_RELEASE ([0-9]+)" unused "${macros}")
   set(${variable} ${CMAKE_MATCH_1} PARENT_SCOPE)

@@ -1,7 +1,11 @@
-# Cross-compiles for arm64, with the libraries that `scripts/package.sh --arm64` unpacks into build/sysroot-arm64.
+# Cross-compiles for arm64 with clang. `scripts/package.sh --arm64` unpacks GCC 16's libraries for it into build/gcc-arm64,
+# and Debian's into build/sysroot-arm64.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_CXX_COMPILER clang++-22)
+file(GLOB gcc_folder ${CMAKE_CURRENT_LIST_DIR}/../build/gcc-arm64/lib/gcc/aarch64-conda-linux-gnu/*)
+cmake_path(NORMAL_PATH gcc_folder)
+set(CMAKE_CXX_FLAGS_INIT "--target=aarch64-linux-gnu \"--gcc-install-dir=${gcc_folder}\"")
 set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
 get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../build/sysroot-arm64 ABSOLUTE)
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
@@ -10,4 +14,4 @@ set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
 set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
-set(MOLD OFF CACHE STRING "The cross compiler does not find mold")
+set(MOLD OFF CACHE STRING "The cross build uses the linker of binutils")

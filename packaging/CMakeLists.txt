@@ -1,7 +1,10 @@
 # What is installed besides the program and the libraries, and the Debian packages of all of it: grapevine and
 # libgrapevine-dev (scripts/package.sh).
 include(GNUInstallDirs)
+include(private_runtime.cmake)
+include(static_program.cmake)
 add_subdirectory(archive)
+add_subdirectory(peer)
 
 # From the command line's own definition.
 add_custom_command(OUTPUT grapevine.1.gz completion
@@ -25,8 +28,10 @@ install_in_package(program FILES grapevine.service grapevine@.service DESTINATIO
 install_in_package(program FILES debian/copyright DESTINATION /usr/share/doc/grapevine)
 install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/copy_manual.sh\"
                                  \"\$ENV{DESTDIR}/usr/share/doc/grapevine\" COMMAND_ERROR_IS_FATAL ANY)")
-install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/make_sbom.sh\" --program \"$<TARGET_FILE:grapevine>\"
+install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/make_sbom.sh\" \"$<TARGET_FILE:grapevine>\"
                                  OUTPUT_FILE \"\$ENV{DESTDIR}/usr/share/doc/grapevine/sbom.cdx.json\" COMMAND_ERROR_IS_FATAL ANY)")
+install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/gcc_runtime.sh\" licence \"$<TARGET_FILE:grapevine>\"
+                                 OUTPUT_FILE \"\$ENV{DESTDIR}/usr/share/doc/grapevine/gcc.txt\" COMMAND_ERROR_IS_FATAL ANY)")
 install_in_package(program DIRECTORY chart go chart/monitoring DESTINATION /usr/share/grapevine)
 install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc/libgrapevine-dev)
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks
@@ -68,6 +73,7 @@ set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debia
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libgrapevine-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_DESCRIPTION "libraries to embed a peer of Hyperledger Fabric networks
-Static libraries, headers, files for CMake and pkg-config, and examples.")
-set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "g++, pkg-config, ${libraries}")
+Static libraries, headers, files for CMake and pkg-config, and examples.
+Programs that link them must be compiled with GCC 16.")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "pkg-config, ${libraries}")
 include(CPack)

@@ -1,21 +1,22 @@
 #!/usr/bin/env bash
 # Prints a bill of materials in CycloneDX's JSON, from the database of dpkg.
-#   make_sbom.sh SYSTEM PACKAGE...   lists these Debian packages of SYSTEM, which is / or a sysroot
-#   make_sbom.sh --program PROGRAM   lists the packages of the shared libraries that PROGRAM loads on this system
-# Both add the libraries that consist of headers. `--openssl SYSROOT`, before these, adds Debian 13's libssl-dev from there.
+#   make_sbom.sh PROGRAM                     lists the packages of the shared libraries that PROGRAM loads on this system
+#   make_sbom.sh PROGRAM SYSTEM PACKAGE...   lists these Debian packages of SYSTEM, which is / or a sysroot
+# Both add the libraries that consist of headers, and the libstdc++ that comes with PROGRAM, which must not be stripped.
+# `--openssl SYSROOT`, before these, adds Debian 13's libssl-dev from there.
 set -euo pipefail
 export LC_ALL=C
 here=$(dirname "$0")
-# This system may prefer the libstdc++ of a newer GCC to Debian's.
+# This system may prefer the libgcc_s of a newer GCC to Debian's.
 debian_ldd() { LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$@"; }
 version=$(grep -oP '^project\(Grapevine VERSION \K\S+' "$here/../CMakeLists.txt")
 openssl=
 if [ "$1" = --openssl ]; then openssl=$2; shift 2; fi
-system=$1
-packages=("${@:2}")
-if [ "$1" = --program ]; then
-  system=/
-  owners=$(debian_ldd "$2" | grep -oP '/\S+(?= \(0x)' | while read -r file; do
+program=$1 system=${2:-/}
+packages=("${@:3}")
+gcc_version=$("$here/gcc_runtime.sh" version "$program")
+if [ $# -eq 1 ]; then
+  owners=$(debian_ldd "$program" | grep -vF libstdc++.so | grep -oP '/\S+(?= \(0x)' | while read -r file; do
     file=$(realpath "${file%/*}")/${file##*/}
     dpkg-query -S "$file" 2> /dev/null || dpkg-query -S "${file#/usr}"
   done | grep -v '^diversion' | cut -d: -f1)
@@ -45,6 +46,8 @@ END
 # OpenSSL's advisories for fixed.
 [ -z "$openssl" ] || release=13
 printf '    {"type": "operating-system", "name": "%s", "version": "%s"}' "$distribution" "$release"
+printf ',\n    {"type": "library", "name": "libstdc++", "version": "%s", "purl": "pkg:generic/gcc@%s", ' "$gcc_version" "$gcc_version"
+printf '"cpe": "cpe:2.3:a:gnu:gcc:%s:*:*:*:*:*:*:*", "licenses": [{"expression": "GPL-3.0-or-later WITH GCC-exception-3.1"}]}' "$gcc_version"
 # A package that is known but not installed has no version. Advisories name the source package, which Trivy reads from
 # its own properties, and other scanners from `upstream`.
 awk -v distribution="$distribution" '

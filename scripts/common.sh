@@ -32,7 +32,11 @@ build() {
     esac
   done
   local folder=$builds/$preset compiler=${CXX:-}
-  case $preset in lint | fuzz* | package* | image) compiler="" ;; esac # These need their own compiler.
+  case $preset in
+    lint | fuzz* | package-arm64) compiler="" ;; # These need their own compiler.
+    package) compiler=$(type -P g++) ;;
+    release) compiler=${compiler:-$(type -P g++ || true)} ;;
+  esac
   [ -z "$compiler" ] || options+=("-DCMAKE_CXX_COMPILER=$compiler")
   # When CMake itself notices another compiler, it forgets the preset's settings. It refuses a folder that has moved.
   local configured="$compiler in $root"

@@ -18,11 +18,25 @@ if [ "$option" = --arm64 ] && [ "$(uname -m)" != x86_64 ]; then fail "--arm64 cr
 
 sections=(build libraries packages)
 [ "$option" = --deb-only ] || sections+=(image archive)
-[ "$option" != --arm64 ] || sections+=(arm64)
+[ "$option" != --arm64 ] || sections+=(arm64 demo)  # clang cross-compiles.
 [ "$option" = --deb-only ] || command -v npm >/dev/null || fail "the npm package needs npm; put it on the PATH, or pass --deb-only"
+unset CXX  # It does not apply to packages, and would keep clang from being installed.
 install_packages "${sections[@]}"
+use_gcc
+if [ "$option" = --arm64 ] && [ ! -e build/gcc-arm64/complete ]; then
+  conda=$(require_conda "GCC 16's library for arm64")
+  say "installing GCC 16's libraries for arm64 from conda-forge into build/gcc-arm64"
+  rm -rf build/gcc-arm64
+  "$conda" create --yes --quiet --prefix "$PWD/build/gcc-arm64" --override-channels --channel conda-forge \
+    libstdcxx-devel_linux-aarch64=16 libgcc-devel_linux-aarch64=16 >&2
+  touch build/gcc-arm64/complete
+fi
 
-build package -DCMAKE_INSTALL_PREFIX=/usr >&2
+build package >&2
+search_path=$(LC_ALL=C readelf --dynamic build/package/src/grapevine | sed -nE 's/.*\(R(UN)?PATH\).*\[(.*)\]/\2/p')
+# shellcheck disable=SC2016  # The loader expands $ORIGIN.
+[ "$search_path" = '$ORIGIN/../lib/grapevine:/usr/lib/grapevine' ] ||
+  fail "the program would load libraries from folders of this machine: $search_path; use a g++ and LDFLAGS that add no -rpath"
 release=$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y%m%d%H%M%S 2> /dev/null || echo 1)
 rm -rf build/packages
 cpack --config build/package/CPackConfig.cmake -B build/packages -D CPACK_DEBIAN_PACKAGE_RELEASE="$release" >&2

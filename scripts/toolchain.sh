@@ -237,6 +237,27 @@ use_toolchain() {
   done
 }
 
+# require_conda WHAT: prints the program that can install this from conda-forge, or fails.
+require_conda() {
+  may_install || fail "$1 is missing; run once without GRAPEVINE_INSTALL=no"
+  find_conda || fail "$1 is missing; put micromamba, mamba or conda on the PATH (Miniforge installs them without root)"
+}
+
+# use_gcc: provides the compiler of packages and images, which link the system's libraries. It is the g++ on the PATH if that
+# is GCC 16 or later, and otherwise conda-forge's, in build/gcc.
+use_gcc() {
+  local conda
+  ! has_version g++ -dumpfullversion 16 || return 0
+  if ! has_version build/gcc/bin/g++ -dumpfullversion 16; then
+    conda=$(require_conda "GCC 16") || exit
+    say "installing GCC 16 from conda-forge into build/gcc"
+    make_folder build
+    rm -rf build/gcc
+    scripts/install_gcc.sh build/gcc "$conda" >&2 || fail "$conda cannot install GCC 16; check the connection to conda-forge"
+  fi
+  export PATH=$PWD/build/gcc/bin:$PATH
+}
+
 # Prints the option that gives clang the standard library of the g++ on the PATH, as cmake/GrapevineCompiler.cmake does.
 gcc_library_option() { echo "--gcc-install-dir=$(dirname "$(g++ -print-libgcc-file-name)")"; }
 

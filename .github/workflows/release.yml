@@ -73,7 +73,7 @@ jobs:
           name: image-files
           path: build/image-files.tar
           if-no-files-found: error
-      # The images have another compiler and other libraries than the packages, so the tests run here too.
+      # The images have other libraries than the packages, so the tests run here too.
       - name: Test the code as it was compiled for the images
         run: scripts/test.sh --preset release
 

@@ -3,7 +3,7 @@
 
 #include <locale>
 
-#if FMT_VERSION / 10000 == 9  // Debian 12's; the list differs in other versions.
+#if FMT_VERSION / 10000 <= 10  // Debian 12 has version 9, and Debian 13 version 10. The list differs in later ones.
 namespace fmt::detail {
 
 template dragonbox::decimal_fp<double> dragonbox::to_decimal(double) noexcept;

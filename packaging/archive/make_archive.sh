@@ -23,6 +23,7 @@ cp -rL "$source"/packaging/{chart,go,chart/monitoring} "$top/share/grapevine"
 
 cp "$here/licenses.txt" "$top/licenses/README.txt"
 cp "$source/LICENSE" "$top/licenses/grapevine.txt"
+"$here/../gcc_runtime.sh" licence "$program" > "$top/licenses/gcc.txt"
 grep -v '^#' "$here/libraries.txt" | while read -r _ package licence; do
   if [ "$package" = libssl-dev ]; then from=$openssl; else from=$system; fi
   # shellcheck disable=SC2016  # dpkg-query expands these.
@@ -31,7 +32,7 @@ grep -v '^#' "$here/libraries.txt" | while read -r _ package licence; do
   echo "$origin${licence:+ $licence}"
 done | sort -u > "$top/licenses/packages.txt"
 mapfile -t packages < <(awk '!/^#/ && $2 != "libssl-dev" {print $2}' "$here/libraries.txt")
-"$here/../make_sbom.sh" --openssl "$openssl" "$system" "${packages[@]}" > "$top/licenses/sbom.cdx.json"
+"$here/../make_sbom.sh" --openssl "$openssl" "$program" "$system" "${packages[@]}" > "$top/licenses/sbom.cdx.json"
 cp /usr/share/common-licenses/* "$top/licenses/common-licenses"
 
 find "$top" -type f -exec chmod 644 {} +

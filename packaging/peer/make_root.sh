@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # make_root.sh PROGRAM FOLDER: makes the files of the image (Containerfile beside it) from those of this Debian system.
-# It needs the packages of the section "image" in scripts/packages.txt.
+# PROGRAM is the target grapevine_for_image. The script needs the packages of the section "image" in scripts/packages.txt.
 set -euo pipefail
 program=$1 root=$2
 here=$(dirname "$0")
@@ -15,16 +15,22 @@ for folder in bin sbin lib lib64; do ln -s "usr/$folder" "$root/$folder"; done
 strip -o "$root/usr/local/bin/grapevine" "$program"
 ln -s grapevine "$root/usr/local/bin/peer"
 install -m 644 "$here/core.yaml" "$root/etc/hyperledger/fabric"
-install -D -m 644 "$here/../debian/copyright" "$root/usr/share/doc/grapevine/copyright"
+# The first two paragraphs leave out the Debian package's copy of libstdc++.
+awk -v RS= -v ORS='\n\n' 'NR <= 2' "$here/../debian/copyright" | install -D -m 644 /dev/stdin "$root/usr/share/doc/grapevine/copyright"
+"$here/../gcc_runtime.sh" licence "$program" > "$root/usr/share/doc/grapevine/gcc.txt"
 printf 'root:x:0:0:root:/root:/bin/bash\n' > "$root/etc/passwd"
 printf 'root:x:0:\n' > "$root/etc/group"
 printf 'hosts: files dns\n' > "$root/etc/nsswitch.conf"
 # The bundle of this system could contain its owner's private CAs.
 awk 1 /usr/share/ca-certificates/mozilla/*.crt | install -D -m 644 /dev/stdin "$root/etc/ssl/certs/ca-certificates.crt"
 
-# People expect a shell, and external builders are scripts. Modules of tokens are linked against the small parts of glibc.
-libc=$(ldd "$program" | awk '$1 == "libc.so.6" {print $3}')
-tools=(/bin/bash /bin/busybox "${libc%/*}"/{libdl.so.2,libpthread.so.0,librt.so.1})
+loaded=$(debian_ldd "$program")
+[[ $loaded != *libstdc++* ]] || { echo "error: a shared library of $program loads a second C++ runtime" >&2; exit 1; }
+
+# People expect a shell, and external builders are scripts. Modules of tokens are linked against the small parts of glibc,
+# and often against libstdc++.
+libc=$(awk '$1 == "libc.so.6" {print $3}' <<< "$loaded")
+tools=(/bin/bash /bin/busybox "${libc%/*}"/{libdl.so.2,libpthread.so.0,librt.so.1,libstdc++.so.6})
 mapfile -t files < <({ printf '%s\n' "${tools[@]}"; debian_ldd "$program" "${tools[@]}" | grep -oP '/\S+(?= \(0x)'; } | sort -u)
 for file in "${files[@]}"; do
   real=$(realpath "$file")
@@ -42,14 +48,11 @@ for tool in $(busybox --list); do [ -e "$root/bin/$tool" ] || ln -s busybox "$ro
 install -m 644 /usr/lib/os-release "$root/usr/lib"
 ln -s ../usr/lib/os-release "$root/etc/os-release"
 install -m 644 /etc/debian_version "$root/etc"
-# They find the packages as in other images without dpkg. RocksDB and ICU are linked into the program.
-for package in $(cat "$work/packages") base-files ca-certificates librocksdb-dev libicu-dev libxxhash-dev; do
+# They find the packages as in other images without dpkg. That includes the libraries that are linked into the program.
+awk '!/^#/ {print $2}' "$here/libraries.txt" >> "$work/packages"
+for package in $(sort -u "$work/packages") base-files ca-certificates libfmt-dev libxxhash-dev; do
   dpkg-query -s "$package" > "$root/var/lib/dpkg/status.d/$package"
   [ ! -e "/usr/share/doc/$package/copyright" ] || install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
 done
 mapfile -t packages < <(ls "$root/var/lib/dpkg/status.d")
-"$here/../make_sbom.sh" / "${packages[@]}" > "$root/usr/share/doc/grapevine/sbom.cdx.json"
-
-data=$(printf '%s\n' "${files[@]}" | grep /libicudata)
-"$here/../make_icu_data.sh" "$work/icu_data.S"
-g++ -shared -nostdlib -s -Wl,-soname,"${data##*/}" -o "$root$data" "$work/icu_data.S"
+"$here/../make_sbom.sh" "$program" / "${packages[@]}" > "$root/usr/share/doc/grapevine/sbom.cdx.json"

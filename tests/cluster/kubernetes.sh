@@ -16,8 +16,12 @@ await_line() {
 
 # add_libraries ROOT PROGRAM...: copies the libraries of these programs into an image's folder.
 add_libraries() {
-  local library
-  for library in $(ldd "${@:2}" | grep -oP '(?<=\s)/\S+'); do install -D "$library" "$1$library"; done
+  local library place
+  for library in $(ldd "${@:2}" | grep -oP '(?<=\s)/\S+'); do
+    place=$library
+    [[ $library != */lib/grapevine/* ]] || place=/usr/local/lib/grapevine/${library##*/} # Grapevine looks there from /usr/local/bin.
+    install -D "$library" "$1$place"
+  done
   install -D -m 644 /etc/ld.so.cache "$1/etc/ld.so.cache" # It finds libraries outside the usual folders, such as a newer GCC has.
 }
 

@@ -32,6 +32,8 @@ fi
 cd "$work"
 
 grep -qE '^openssl 3\.5\.' licenses/packages.txt || fail "the archive does not name OpenSSL 3.5"
+grep -q 'GCC RUNTIME LIBRARY EXCEPTION' licenses/gcc.txt || fail "the archive lacks the licence of libstdc++"
+grep -qF '"name": "libstdc++"' licenses/sbom.cdx.json || fail "the bill of materials lacks libstdc++"
 
 echo "== The recorded chains get the commit hashes of Fabric's peers."
 for index in "$source"/tests/data/validation/*/index.json; do

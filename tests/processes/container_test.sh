@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # packaging/Containerfile and the node of packaging/kubernetes.yaml, without Docker, Kubernetes or a registry: makes Debian's
-# image, builds the container file with buildah, and runs the node in it as the example says: with its variables, as its
-# user without any capability, on a read-only system, with a volume and a secret whose files are links.
+# and micromamba's images, builds the container file with buildah, and runs the node in it as the example says: with its
+# variables, as its user without any capability, on a read-only system, with a volume and a secret whose files are links.
 #   container_test.sh [SYSTEM]
 # SYSTEM: a folder made by `debootstrap --variant=minbase trixie`, which is taken instead of fetching it again.
-# Not in the test suite: it fetches packages and takes minutes. Needs root, debootstrap, buildah and systemd-container.
+# Not in the test suite: it fetches packages and takes minutes. Needs root, debootstrap, buildah, systemd-container and micromamba.
 set -euo pipefail
 source=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
@@ -25,9 +25,12 @@ apt-config dump Acquire > "$folder/etc/apt/apt.conf.d/host"
 echo 'path-exclude /usr/share/doc/*' > "$folder/etc/dpkg/dpkg.cfg.d/docker"  # as in the slim image
 quietly images commit --rm "$debian" docker.io/library/debian:13
 images tag docker.io/library/debian:13 docker.io/library/debian:13-slim
+micromamba=$(images from scratch)
+quietly images copy "$micromamba" "$(realpath "$(command -v micromamba)")" /bin/micromamba
+quietly images commit --rm "$micromamba" docker.io/mambaorg/micromamba:2
 quietly images bud --isolation chroot --pull-never -t grapevine -f "$source/packaging/Containerfile" "$source"
 image=$(images mount "$(images from --pull-never grapevine)")
-quietly ls "$image"/usr/share/doc/grapevine/{sbom.cdx.json,docs/README.md}
+quietly ls "$image"/usr/share/doc/grapevine/{sbom.cdx.json,gcc.txt,docs/README.md}
 run() { systemd-nspawn --quiet --pipe --register=no --keep-unit --private-network --as-pid2 -D "$image" "$@" < /dev/null; }
 
 # A network, and the node's files as Kubernetes lays them: names, links to a folder, a folder whose name changes.

@@ -26,6 +26,8 @@ await_start
 grapevine channel join -b net/mychannel.block
 grapevine channel tail -c mychannel | head -n 51 > /dev/null
 [ "$(height)" = 51 ] || fail "the height is $(height)"
+runtimes=$(grep -o '/.*libstdc++.*' "/proc/$(systemctl show -P MainPID grapevine)/maps" | sort -u)
+[ "$runtimes" = /usr/lib/grapevine/libstdc++.so.6 ] || fail "the peer has loaded these C++ runtimes: $runtimes"
 systemctl reload grapevine
 journalctl -u grapevine | grep -q 'named-by-the-environment of Org1MSP' || fail "the environment file is not read"
 

@@ -2,6 +2,7 @@
 # Makes the files of the peer's image, and starts a node with their `sh` as hlf-operator's chart does: by a script that
 # ends with `peer node start` and a line break, without `exec`. SIGTERM to the shell's process must stop the node.
 #   image_test.sh GRAPEVINE SOURCE_FOLDER
+# GRAPEVINE is the target grapevine_for_image.
 set -euo pipefail
 grapevine=$1 source=$2
 work=$(mktemp -d)
@@ -11,9 +12,10 @@ trap '[ ! -s "$work/pids" ] || xargs kill < "$work/pids" 2> /dev/null || true; w
 for variable in $(compgen -e); do [[ $variable != @(CORE|FABRIC)_* ]] || unset "$variable"; done
 
 "$source/packaging/peer/make_root.sh" "$grapevine" "$work/root"
-for file in etc/os-release etc/debian_version var/lib/dpkg/status.d/{base-files,libc6} usr/share/doc/grapevine/sbom.cdx.json; do
+for file in etc/os-release etc/debian_version var/lib/dpkg/status.d/{base-files,libc6,libprotobuf-dev} usr/share/doc/grapevine/sbom.cdx.json; do
   [ -s "$work/root/$file" ] || { echo "scanners need /$file" >&2; exit 1; }
 done
+[ -s "$work/root/usr/lib/$(uname -m)-linux-gnu/libstdc++.so.6" ] || { echo "modules of tokens need libstdc++" >&2; exit 1; }
 openssl x509 -noout -in "$work/root/etc/ssl/certs/ca-certificates.crt"
 sed -i /bootstrap:/d "$work/root/etc/hyperledger/fabric/core.yaml" # The node must not dial a peer of this machine.
 make_network "$grapevine" 1

@@ -16,7 +16,6 @@ fail() { echo "$*" >&2; exit 1; }
 quietly() { "$@" > "$work/log" 2>&1 || { cat "$work/log" >&2; exit 1; }; }
 # The installed libraries need the release of GCC that built them.
 compiler=c++ other_compiler=/usr/bin/g++
-if grep -q '^GRAPEVINE_FOR_DEBIAN:.*=ON' "$build/CMakeCache.txt"; then compiler=/usr/bin/g++ other_compiler=c++; fi
 installed=(-G Ninja -DCMAKE_PREFIX_PATH="$work/prefix" -DCMAKE_CXX_COMPILER="$compiler")
 built_by_pkg_config() { # built_by_pkg_config EXAMPLE: to $work/EXAMPLE
   # shellcheck disable=SC2046,SC2086

@@ -11,11 +11,23 @@ fail() { echo "$*" >&2; exit 1; }
 DESTDIR=$work cmake --install "$build" --prefix /usr --component program > "$work/log" || fail "$(cat "$work/log")"
 grapevine=$work/usr/bin/grapevine
 for file in usr/share/grapevine/core.yaml etc/default/grapevine lib/systemd/system/grapevine{,@}.service usr/share/man/man1/grapevine.1.gz \
-  usr/share/doc/grapevine/docs/operate/joining.md; do
+  usr/share/doc/grapevine/docs/operate/joining.md usr/lib/grapevine/libstdc++.so.6; do
   [ -s "$work/$file" ] || fail "$file is missing"
 done
 
-grep -q '"name": "libstdc++6"' "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "the bill of materials lacks libstdc++"
+# The process has one C++ runtime, the package's own, even if LD_LIBRARY_PATH leads to another one.
+mkdir "$work/vendor"
+cp "$work/usr/lib/grapevine/libstdc++.so.6" "$work/vendor"
+loaded=$(LD_LIBRARY_PATH=$work/vendor ldd "$grapevine" | awk '/libstdc\+\+/ {print $3}')
+[ "$loaded" -ef "$work/usr/lib/grapevine/libstdc++.so.6" ] || fail "the program loads libstdc++ from '$loaded'"
+! readelf --dynamic "$loaded" | grep -E 'R(UN)?PATH' || fail "libstdc++ has kept the search path of its compiler"
+
+gcc_version=$(g++ -dumpfullversion)
+for sign in "GCC $gcc_version" 'GCC RUNTIME LIBRARY EXCEPTION'; do
+  grep -qF "$sign" "$work/usr/share/doc/grapevine/gcc.txt" || fail "the notice for libstdc++ lacks '$sign'"
+done
+grep -qF "\"name\": \"libstdc++\", \"version\": \"$gcc_version\"" "$work/usr/share/doc/grapevine/sbom.cdx.json" ||
+  fail "the bill of materials lacks libstdc++"
 grep -q '"name": "libssl.*"purl": "pkg:deb/' "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "the bill of materials lacks OpenSSL"
 for sign in '"type": "operating-system"' 'SrcName", "value": "openssl"'; do
   grep -qF "$sign" "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "Trivy needs $sign in the bill of materials"

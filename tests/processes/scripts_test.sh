@@ -9,7 +9,7 @@ fail() { echo "$*" >&2; exit 1; }
 cd "$work"
 mkdir bin scripts
 cp "$1"/scripts/*.{sh,txt} scripts
-for tool in bash cat cksum cp dirname env grep mkdir mktemp perl rm sed; do ln -s "$(command -v $tool)" bin; done
+for tool in bash cat chmod cksum cp dirname env grep mkdir mktemp perl realpath rm sed; do ln -s "$(command -v $tool)" bin; done
 mock() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
 
 # expect OUTPUT CALLS [VARIABLE=VALUE...]: runs the demo up to CMake, and compares its output and its installations.
@@ -42,11 +42,6 @@ mock getconf 'echo glibc 2.40'
 expect "^error: no usable package manager$line$" ''
 mock npm true
 expect 'build/demo .*COMPILER=other' '' GRAPEVINE_TOOLCHAIN=system CXX=other++
-# The packages must run with Debian's libstdc++, so CXX does not replace their compiler.
-for preset in package image; do
-  output=$(env -i PATH="$work/bin" CXX=other++ bash -c ". scripts/common.sh; build $preset" 2>&1) || true
-  [[ $output == *"--preset $preset "* && $output != *other++* ]] || fail "the preset $preset: $output"
-done
 mock apt-get true
 expect '-B build/demo' "sudo $line apt-get update.*install.* clang-22"
 expect '-B build/demo' '' GRAPEVINE_INSTALL=no
@@ -101,6 +96,27 @@ mock getconf 'echo glibc 2.35'
 expect '-B build/conda/demo' ''
 echo another=1 >>scripts/conda-packages.txt
 expect '-B build/conda/demo' mamba
+
+# Packages and images are compiled by the g++ on the PATH, whatever CXX says. conda-forge's takes the place of an older one.
+expect_of_package() { # expect_of_package OUTPUT CALLS [VARIABLE=VALUE...]
+  local output
+  : >calls
+  output=$(env -i PATH="$work/bin" "${@:3}" bash -c '. scripts/common.sh; use_gcc; build package' 2>&1) || true
+  [[ $output =~ $1 && $(<calls) == "$2" ]] || fail "line ${BASH_LINENO[0]}: $output; calls: $(<calls)"
+}
+expect_of_package "COMPILER=$work/bin/g" '' CXX=other++
+mv bin/g++ gcc-16
+mock g++ 'echo 12.2.0'
+expect_of_package '^error: GCC 16 is missing; run once' '' GRAPEVINE_INSTALL=no
+mv bin/mamba .
+expect_of_package '^error: GCC 16 is missing; put micromamba' ''
+mock mamba 'echo mamba >>calls; exit 1'
+expect_of_package "error: $line cannot install GCC 16" mamba
+mock mamba 'echo mamba >>calls; mkdir -p "$5/bin"; cp gcc-16 "$5/bin/x86_64-conda-linux-gnu-g++"'
+expect_of_package "COMPILER=$work/build/gcc/bin/g" mamba
+expect_of_package "COMPILER=$work/build/gcc/bin/g" '' GRAPEVINE_INSTALL=no
+mv mamba bin
+mv gcc-16 bin/g++
 
 # conda's toolchain stays out of a path with a space.
 for folder in 'my projects' 'old [2]'; do mkdir "$folder" && cp -r bin scripts "$folder"; done

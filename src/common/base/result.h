@@ -12,7 +12,7 @@
 #ifdef GRAPEVINE_GCC_RELEASE
 static_assert(_GLIBCXX_RELEASE == GRAPEVINE_GCC_RELEASE,
               "Grapevine's libraries need the release of GCC that built them. For libgrapevine-dev, compile with "
-              "/usr/bin/g++. For another compiler, add Grapevine's sources with FetchContent.");
+              "GCC 16. For another compiler, add Grapevine's sources with FetchContent.");
 #endif
 
 namespace grapevine::base {

@@ -69,7 +69,6 @@ Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder, std::optional<s
     if (!is_log && name + "\n" != current.value_or("")) continue;
     GRAPEVINE_ASSIGN(const auto& content, ReadDatabaseFile(folder + "/" + name));
     has_content = has_content || !content.empty();
-    // Assigning a braced list to the conditional expression itself corrupts the heap with g++ 12.
     NamedLog& log = is_log ? database.logs[*number] : database.manifest;
     ParsedLog parsed = is_log && synced ? ParseBatchLog(content, *synced) : ParseLog(content);
     log = NamedLog{std::move(parsed), name};
