@@ -8,6 +8,7 @@
 
 #include "base/error_texts.h"
 #include "chaincode/package.h"
+#include "client/remote_blocks.h"
 #include "client/unknown_outcome.h"
 #include "dev/dev_world.h"
 #include "endorsement/definition_check.h"
