@@ -26,10 +26,12 @@ without_slow=",-performance-unnecessary-value-param,-misc-unused-using-decls,-bu
 for_tests=$without_analyser",-performance-*,-bugprone-random-generator-seed,-bugprone-derived-method-shadowing-base-method"
 base=""
 declare -A former_name=()
-code_of() { sed -E '/^#include/d; s,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; }
-has_new_code() { # has_new_code FILE: whether more than its place, comments and includes differ from $base
-  [ -z "$base" ] || [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
+without_comments() { sed -E 's,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; }
+code_of() { sed '/^#include/d' | without_comments; }
+has_changed() { # has_changed FILTER FILE: whether the filter gives another text than for that file in $base, wherever it was
+  [ -z "$base" ] || [ "$(git show "$base:${former_name[$2]:-$2}" 2>/dev/null | "$1")" != "$("$1" <"$2")" ]
 }
+has_new_code() { has_changed code_of "$1"; }
 if [[ ${1:-} == --@(changed|release) ]]; then
   analyser=$without_analyser$without_slow
   for_tests+=$without_slow
@@ -106,29 +108,40 @@ mapfile -t together < <(current_units -name 'unity_*_cxx.cxx')
 # In a joined unit, a file can use what an earlier file has included. So each file is compiled by itself here.
 declare -A is_listed=()
 for file in "${files[@]}"; do is_listed[$file]=1; done
-is_only_moved() { [ -n "${former_name[$1]:-}" ] && git show "$base:${former_name[$1]}" | cmp -s - "$1"; }
-{
-  for file in "${files[@]}"; do
-    if is_only_moved "$file"; then continue; fi
-    case $file in
-      *_impl.h) ;; # These come with the headers that they implement.
-      @(src|testing|tests)/*.h) [ -n "${is_listed[${file%.h}.cc]:-}" ] || echo "$file" ;; # A source includes its header first.
-      testing/*.cc) echo "$file" ;;
-      *) if grep -qF "\"$file\"" "${joined[@]}"; then echo "$file"; fi ;;
-    esac
-  done
-  # No test builds the benchmarks. clang-tidy compiles those that have new code.
-  if [ -n "$base" ]; then
-    for file in bench/*/*.cc; do has_new_code "$file" || echo "$file"; done
+installed=()
+alone=()
+for file in "${files[@]}"; do
+  has_changed without_comments "$file" || continue
+  if [[ $file == *_impl.h ]]; then
+    continue # These come with the headers that they implement.
+  elif [[ $file == @(src|testing)/*.h ]] && grep -qE "^$(include_name "$file")( |$)" cmake/installed_headers.txt; then
+    installed+=("$file")
+  elif [[ $file == @(src|testing|tests)/*.h ]]; then
+    [ -n "${is_listed[${file%.h}.cc]:-}" ] || alone+=("$file") # A source includes its own header first.
+  elif [[ $file == testing/* ]] || grep -qF "\"$file\"" "${joined[@]}"; then
+    alone+=("$file")
   fi
-} | xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-22 "$(gcc_library_option)" -std=c++23 -fsyntax-only \
-  -Wall -Wextra -Wshadow -Werror -Wno-pragma-once-outside-header -Wno-unused-const-variable -Wno-unused-function "${includes[@]}" -x c++
+done
+# No test builds the benchmarks. clang-tidy compiles those that have new code.
+if [ -n "$base" ]; then
+  for file in bench/*/*.cc; do has_new_code "$file" || alone+=("$file"); done
+fi
+compiler=(clang++-22 "$(gcc_library_option)" -std=c++23 "${includes[@]}")
+compile_each() { # compile_each OPTION...: compiles the files on standard input
+  sed '/^$/d' | xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh "${compiler[@]}" -fsyntax-only -Wall -Wextra -Wshadow -Werror \
+    -Wno-pragma-once-outside-header -Wno-unused-const-variable -Wno-unused-function "$@" -x c++
+}
+printf '%s\n' "${installed[@]}" | compile_each
+if [ ${#alone[@]} -gt 0 ]; then
+  "${compiler[@]}" -fpch-instantiate-templates -x c++-header scripts/common_headers.h -o build/lint/common_headers.pch
+  printf '%s\n' "${alone[@]}" | compile_each -include-pch build/lint/common_headers.pch
+fi
 
 # The sources of a joined unit are checked in a unit beside it that has only those to check.
 find build/lint -name '*.part.cc' -delete
 units=()
 for file in "${files[@]}"; do
-  [[ $file != scripts/mutants/* ]] || continue # CMake does not build these, and CI lacks the headers of LLVM.
+  [[ $file != scripts/* ]] || continue # CMake does not build these, and CI lacks the headers of LLVM.
   has_new_code "$file" || continue
   if [[ $file == *.h ]]; then # A header is checked through its own source, or through another that includes it.
     header=$(include_name "$file") file=${file%.h}.cc

@@ -11,7 +11,7 @@ roots=(. "${groups[@]}" "${groups[@]/#src/tests}" tests testing)
 mapfile -t inputs < <(clang++-22 -std=c++23 -M -MG -w "${roots[@]/#/-I}" -isystem build/lint/proto -x c++ "$file" |
   sed -E '1s/^[^:]*://; s/ \\$//; s/([^\\]) +/\1\n/g; s/\\ / /g' | sed -E 's/^ +//; /^$/d; /_cxx\.cxx$/d')
 [ ${#inputs[@]} -gt 0 ] || exec "$@"
-settings=(.clang-tidy CMakePresets.json cmake/*.cmake {.,src,tests}/CMakeLists.txt)
+settings=(.clang-tidy CMakePresets.json cmake/*.cmake scripts/common_headers.h {.,src,tests}/CMakeLists.txt)
 key=$({ echo "$@" && "$1" --version | grep version && g++ -dumpfullversion && cat "${settings[@]}" "${inputs[@]}"; } 2>/dev/null | sha256sum) ||
   exec "$@"
 [ ! -e "$memory/${key%% *}" ] || exit 0
