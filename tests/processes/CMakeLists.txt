@@ -60,7 +60,7 @@ grapevine_add_test(files BUILD extended LABELS loopback
 grapevine_add_test(take_over BUILD extended LABELS loopback
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/take_over_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 grapevine_add_test(image BUILD extended LABELS loopback
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/image_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/image_test.sh $<TARGET_FILE:grapevine_for_image> ${PROJECT_SOURCE_DIR})
 grapevine_add_test(taken_over BUILD extended LABELS loopback PROPERTIES SKIP_RETURN_CODE 77
   COMMAND ${PROJECT_SOURCE_DIR}/tests/releases/taken_over_test.sh $<TARGET_FILE:grapevine>)
 grapevine_add_test(monitoring BUILD extended LABELS static PROPERTIES SKIP_RETURN_CODE 77
