@@ -59,13 +59,14 @@ if(PROJECT_IS_TOP_LEVEL)
     include(tools/tools.cmake)
   endif()
   if(GRAPEVINE_JOIN_LIBRARIES)
+    # Each unit must fit into the memory that docs/reference/building.md names.
     grapevine_join(gossip base wire crypto pairing msp comm spreading membership channel ledger statetransfer election
                    delivery config simulation)
-    grapevine_join(tools project dev deploy cli)
-    grapevine_join(peer services node rpc os embedding http database datafolder launching operations runtime
-                   standalone)
+    grapevine_join(peer services node datafolder launching operations runtime standalone)
     grapevine_join(state encoding state query validation chaincode endorsement committer privatestore privatedata)
-    grapevine_join(clients ca ordering webui testnet scenario client admin reconfig)
+    grapevine_join(platform rpc os embedding http database ordering webui testnet scenario)
+    grapevine_join(dev ca client admin dev)
+    grapevine_join(cli reconfig project deploy cli)
     target_include_directories(grapevine_base PRIVATE ${GRAPEVINE_SOURCE_ROOTS})
     target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto ${BEAST_INCLUDE_DIR}
                                ${XXHASH_INCLUDE_DIR})

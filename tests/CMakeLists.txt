@@ -169,7 +169,8 @@ if(NOT GRAPEVINE_SANITIZE)  # These tests run no code that a sanitizer could wat
 endif()
 
 if(GRAPEVINE_JOIN_TESTS)
-  grapevine_join_tests(gossip basic "comm|spreading|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|privatestore|scenarios|scenario|simulation")
+  grapevine_join_tests(gossip basic "comm|spreading|membership|channel|statetransfer|election|transcripts|scenarios|simulation")
+  grapevine_join_tests(node basic "node|delivery|config|privatedata|privatestore|scenario")
   grapevine_join_tests(rest basic "[a-z]+")
   grapevine_join_tests(peer asan "[a-z]+")
   grapevine_join_tests(tools extended "[a-z]+")

@@ -68,7 +68,7 @@ bool IsYamlFile(std::string_view path);
 // Returns the parts of `text` between any of the separators, without the empty ones.
 std::vector<std::string> SplitAt(std::string_view text, std::string_view separators);
 
-// Sorts by a key, and keeps the order of equal ones. std::stable_sort of g++ 12's library makes clang warn.
+// Sorts by a key, and keeps the order of equal ones.
 template <typename Value, typename Key>
 void SortBy(std::vector<Value>& values, Key key) {
   std::multimap<std::invoke_result_t<Key, const Value&>, Value> sorted;
