@@ -62,8 +62,9 @@ jobs_that_fit() {
 compiler_memory() {
   case $1 in
     asan | tsan | fuzz*) echo 6500 ;;
-    test | coverage | release) echo 3000 ;;
-    *) echo 2500 ;;
+    release | package*) echo 3500 ;;
+    test | coverage) echo 3000 ;;
+    *) echo 2700 ;;
   esac
 }
 
