@@ -68,4 +68,6 @@ endif()
 find_program(MOLD mold)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
+  # Debian 13's mold cannot read the linker script by which GCC 16 adds libatomic. Grapevine does not need that library.
+  add_link_options($<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
