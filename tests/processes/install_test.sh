@@ -41,7 +41,7 @@ if command -v $other_compiler > /dev/null && [ "$(release_of $other_compiler)" !
   # shellcheck disable=SC2046
   is_refused $other_compiler -fsyntax-only "$source/examples/hash_file/main.cc" $(PKG_CONFIG_PATH="$pc" pkg-config --cflags grapevine) ||
     fail "$other_compiler is not refused with pkg-config"
-  quietly cmake -S "$source/examples/hash_file" -B "$work/other" "${installed[@]}" -DCMAKE_CXX_COMPILER=$other_compiler
+  LDFLAGS='' quietly cmake -S "$source/examples/hash_file" -B "$work/other" "${installed[@]}" -DCMAKE_CXX_COMPILER=$other_compiler
   is_refused cmake --build "$work/other" || fail "$other_compiler is not refused with CMake"
 fi
 
