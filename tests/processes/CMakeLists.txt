@@ -47,7 +47,7 @@ grapevine_add_test(headers BUILD basic LABELS static
   COMMAND ${CMAKE_COMMAND} -DPROJECT_SOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/headers_test.cmake)
 
 if(GRAPEVINE_JOIN_LIBRARIES AND MOLD)  # The other builds check the order of the libraries, with the system's linker.
-  set(linker LDFLAGS=-fuse-ld=mold)
+  set(linker "LDFLAGS=-fuse-ld=mold -fno-link-libatomic")  # GrapevineDevelopment.cmake gives the reason for the second.
 endif()
 grapevine_add_test(install BUILD extended LABELS static ENVIRONMENT ${linker} PROPERTIES COST 20
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
