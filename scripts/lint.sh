@@ -6,7 +6,7 @@
 #   scripts/lint.sh --release    what differs from the last release, with the checks of --changed
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
-# finds nothing. Each file of the libraries and their tests is also compiled by itself, which finds missing includes.
+# finds nothing. Each file of the libraries is also compiled by itself, which finds missing includes.
 # What has passed before with the same content is not checked again (remembered.sh).
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
@@ -105,20 +105,19 @@ current_units() { find build/lint "$@" | grep -oFf - build/lint/compile_commands
 mapfile -t joined < <(current_units -path '*/joined/*.cc')
 mapfile -t together < <(current_units -name 'unity_*_cxx.cxx')
 
-# In a joined unit, a file can use what an earlier file has included. So each file is compiled by itself here.
+# In a joined unit, a file can use what an earlier file has included. So each file of the libraries is compiled by itself here.
+# Tests are left to scripts/edit.sh, because one of their files takes several times as long.
 declare -A is_listed=()
 for file in "${files[@]}"; do is_listed[$file]=1; done
 installed=()
 alone=()
 for file in "${files[@]}"; do
+  # The files NAME_impl.h come with the headers that they implement, and main.cc is in no joined unit.
+  [[ $file == @(src|testing)/* && $file != *_impl.h && $file != */main/main.cc ]] || continue
   has_changed without_comments "$file" || continue
-  if [[ $file == *_impl.h ]]; then
-    continue # These come with the headers that they implement.
-  elif [[ $file == @(src|testing)/*.h ]] && grep -qE "^$(include_name "$file")( |$)" cmake/installed_headers.txt; then
+  if [[ $file == *.h ]] && grep -qE "^$(include_name "$file")( |$)" cmake/installed_headers.txt; then
     installed+=("$file")
-  elif [[ $file == @(src|testing|tests)/*.h ]]; then
-    [ -n "${is_listed[${file%.h}.cc]:-}" ] || alone+=("$file") # A source includes its own header first.
-  elif [[ $file == testing/* ]] || grep -qF "\"$file\"" "${joined[@]}"; then
+  elif [[ $file == *.cc || -z ${is_listed[${file%.h}.cc]:-} ]]; then # A source includes its own header first.
     alone+=("$file")
   fi
 done
