@@ -6,7 +6,7 @@
 #   scripts/lint.sh --release    what differs from the last release, with the checks of --changed
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
-# finds nothing. Headers are compiled by themselves, too, as for a program that includes them first; with --changed only the installed ones.
+# finds nothing. Each file of the libraries is also compiled by itself, which finds missing includes.
 # What has passed before with the same content is not checked again (remembered.sh).
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
@@ -26,10 +26,12 @@ without_slow=",-performance-unnecessary-value-param,-misc-unused-using-decls,-bu
 for_tests=$without_analyser",-performance-*,-bugprone-random-generator-seed,-bugprone-derived-method-shadowing-base-method"
 base=""
 declare -A former_name=()
-code_of() { sed -E '/^#include/d; s,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; }
-has_new_code() { # has_new_code FILE: whether more than its place, comments and includes differ from $base
-  [ -z "$base" ] || [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
+without_comments() { sed -E 's,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; }
+code_of() { sed '/^#include/d' | without_comments; }
+has_changed() { # has_changed FILTER FILE: whether the filter gives another text than for that file in $base, wherever it was
+  [ -z "$base" ] || [ "$(git show "$base:${former_name[$2]:-$2}" 2>/dev/null | "$1")" != "$("$1" <"$2")" ]
 }
+has_new_code() { has_changed code_of "$1"; }
 if [[ ${1:-} == --@(changed|release) ]]; then
   analyser=$without_analyser$without_slow
   for_tests+=$without_slow
@@ -90,35 +92,55 @@ renice -n 19 -p $$ >/dev/null || true
 build lint -- grapevine_proto  # the compiler's commands as clang understands them, and the generated headers
 # These are the settings of malloc that the build gives the compiler.
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=0x4000000
-source_includes=(src/*/ testing)
+groups=(src/*/)
+includes=("${groups[@]/#/-I}" -Itesting "${groups[@]/#src/-Itests}" -Itests -isystem build/lint/proto
+  -isystem "$(pkg-config --variable=includedir p11-kit-1)/p11-kit-1")
 include_name() { # include_name HEADER: its path without the top folder, and without the group if it is in one
   local name=${1#*/}
   if [[ -d src/${name%%/*} ]]; then name=${name#*/}; fi
   echo "$name"
 }
-compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-22 "$(gcc_library_option)" -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header
-  "${source_includes[@]/#/-I}" -isystem build/lint/proto)
-for file in "${files[@]}"; do
-  [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
-  [ -z "$base" ] || grep -qE "^$(include_name "$file")( |$)" cmake/installed_headers.txt || continue
-  if has_new_code "$file"; then printf '%s\n' "$file"; fi
-done | "${compile[@]}" -x c++
-# No test builds the benchmarks. clang-tidy compiles those that have new code.
-if [ -n "$base" ]; then
-  groups=(src/*/)
-  for file in bench/*/*.cc; do has_new_code "$file" || printf '%s\n' "$file"; done |
-    "${compile[@]}" -Itests "${groups[@]/#src/-Itests}" -x c++
-fi
-
-# The sources of a joined unit are checked in a unit beside it that has only those to check.
-find build/lint -name '*.part.cc' -delete
 # The build folder may also hold units of an earlier layout, which the compiler's commands do not name.
 current_units() { find build/lint "$@" | grep -oFf - build/lint/compile_commands.json | sort -u; }
 mapfile -t joined < <(current_units -path '*/joined/*.cc')
 mapfile -t together < <(current_units -name 'unity_*_cxx.cxx')
+
+# In a joined unit, a file can use what an earlier file has included. So each file of the libraries is compiled by itself here.
+# Tests are left to scripts/edit.sh, because one of their files takes several times as long.
+declare -A is_listed=()
+for file in "${files[@]}"; do is_listed[$file]=1; done
+installed=()
+alone=()
+for file in "${files[@]}"; do
+  # The files NAME_impl.h come with the headers that they implement, and main.cc is in no joined unit.
+  [[ $file == @(src|testing)/* && $file != *_impl.h && $file != */main/main.cc ]] || continue
+  has_changed without_comments "$file" || continue
+  if [[ $file == *.h ]] && grep -qE "^$(include_name "$file")( |$)" cmake/installed_headers.txt; then
+    installed+=("$file")
+  elif [[ $file == *.cc || -z ${is_listed[${file%.h}.cc]:-} ]]; then # A source includes its own header first.
+    alone+=("$file")
+  fi
+done
+# No test builds the benchmarks. clang-tidy compiles those that have new code.
+if [ -n "$base" ]; then
+  for file in bench/*/*.cc; do has_new_code "$file" || alone+=("$file"); done
+fi
+compiler=(clang++-22 "$(gcc_library_option)" -std=c++23 "${includes[@]}")
+compile_each() { # compile_each OPTION...: compiles the files on standard input
+  sed '/^$/d' | xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh "${compiler[@]}" -fsyntax-only -Wall -Wextra -Wshadow -Werror \
+    -Wno-pragma-once-outside-header -Wno-unused-const-variable -Wno-unused-function "$@" -x c++
+}
+printf '%s\n' "${installed[@]}" | compile_each
+if [ ${#alone[@]} -gt 0 ]; then
+  "${compiler[@]}" -fpch-instantiate-templates -x c++-header scripts/common_headers.h -o build/lint/common_headers.pch
+  printf '%s\n' "${alone[@]}" | compile_each -include-pch build/lint/common_headers.pch
+fi
+
+# The sources of a joined unit are checked in a unit beside it that has only those to check.
+find build/lint -name '*.part.cc' -delete
 units=()
 for file in "${files[@]}"; do
-  [[ $file != scripts/mutants/* ]] || continue # CMake does not build these, and CI lacks the headers of LLVM.
+  [[ $file != scripts/* ]] || continue # CMake does not build these, and CI lacks the headers of LLVM.
   has_new_code "$file" || continue
   if [[ $file == *.h ]]; then # A header is checked through its own source, or through another that includes it.
     header=$(include_name "$file") file=${file%.h}.cc

@@ -16,7 +16,6 @@ fail() { echo "$*" >&2; exit 1; }
 quietly() { "$@" > "$work/log" 2>&1 || { cat "$work/log" >&2; exit 1; }; }
 # The installed libraries need the release of GCC that built them.
 compiler=c++ other_compiler=/usr/bin/g++
-if grep -q '^GRAPEVINE_FOR_DEBIAN:.*=ON' "$build/CMakeCache.txt"; then compiler=/usr/bin/g++ other_compiler=c++; fi
 installed=(-G Ninja -DCMAKE_PREFIX_PATH="$work/prefix" -DCMAKE_CXX_COMPILER="$compiler")
 built_by_pkg_config() { # built_by_pkg_config EXAMPLE: to $work/EXAMPLE
   # shellcheck disable=SC2046,SC2086
@@ -42,7 +41,7 @@ if command -v $other_compiler > /dev/null && [ "$(release_of $other_compiler)" !
   # shellcheck disable=SC2046
   is_refused $other_compiler -fsyntax-only "$source/examples/hash_file/main.cc" $(PKG_CONFIG_PATH="$pc" pkg-config --cflags grapevine) ||
     fail "$other_compiler is not refused with pkg-config"
-  quietly cmake -S "$source/examples/hash_file" -B "$work/other" "${installed[@]}" -DCMAKE_CXX_COMPILER=$other_compiler
+  LDFLAGS='' quietly cmake -S "$source/examples/hash_file" -B "$work/other" "${installed[@]}" -DCMAKE_CXX_COMPILER=$other_compiler
   is_refused cmake --build "$work/other" || fail "$other_compiler is not refused with CMake"
 fi
 
