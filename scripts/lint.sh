@@ -126,9 +126,8 @@ if [ -n "$base" ]; then
   for file in bench/*/*.cc; do has_new_code "$file" || alone+=("$file"); done
 fi
 compiler=(clang++-22 "$(gcc_library_option)" -std=c++23 "${includes[@]}")
-compile_each() { # compile_each OPTION...: compiles the files on standard input
-  sed '/^$/d' | xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh "${compiler[@]}" -fsyntax-only -Wall -Wextra -Wshadow -Werror \
-    -Wno-pragma-once-outside-header -Wno-unused-const-variable -Wno-unused-function "$@" -x c++
+compile_each() { # compile_each OPTION...: compiles the files on standard input; the builds report warnings
+  sed '/^$/d' | xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh "${compiler[@]}" -fsyntax-only -w "$@" -x c++
 }
 printf '%s\n' "${installed[@]}" | compile_each
 if [ ${#alone[@]} -gt 0 ]; then
