@@ -12,6 +12,13 @@ void ChannelView::Advance(Tip tip) {
   if (has_grown) observers_.Tell();
 }
 
+void ChannelView::SetStanding(std::optional<FirstCatchUp> first_catch_up, bool is_serving) {
+  is_serving_ = is_serving;
+  const bool has_caught_up = first_catch_up_ && !first_catch_up;
+  first_catch_up_ = first_catch_up;
+  if (has_caught_up) caught_up_.Tell();
+}
+
 msp::ChannelConfigPtr ChannelView::config() const {
   msp::ChannelConfigPtr stored = sources_.stored_config();
   const bool is_newer = tip_.config != nullptr && stored != nullptr && stored->sequence() >= tip_.config->sequence();
@@ -41,7 +48,14 @@ base::Result<base::Bytes> ChannelView::StateIsNotOpen() {
 
 base::Error ChannelView::NotCurrent() const {
   if (auto undisputed = CheckUndisputed(first_disputed()); !undisputed) return std::move(undisputed.error());
-  return {base::ErrorCode::kUnavailable, fmt::format("{}: ask another peer", texts::kStateIsBehind)};
+  if (!first_catch_up_)
+    return {base::ErrorCode::kUnavailable, fmt::format("{}: ask another peer", texts::kStateIsBehind)};
+  const std::string progress = first_catch_up_->end > height()
+                                   ? fmt::format("has {} of {} blocks", height(), first_catch_up_->end)
+                                   : fmt::format("has {} blocks, and is asking how many the chain has", height());
+  return {base::ErrorCode::kUnavailable,
+          fmt::format("{}: this peer has joined the channel recently and {}; try again, or ask another peer",
+                      texts::kStateIsBehind, progress)};
 }
 
 base::Result<void> ChannelView::CheckUndisputed(std::uint64_t block) const {
@@ -53,7 +67,7 @@ base::Result<void> ChannelView::CheckUndisputed(std::uint64_t block) const {
 
 base::Handle ChannelView::OpenState(UseState use, base::Task done) {
   const std::optional<std::uint64_t> wanted = current_height();
-  if (wanted && tip_.height >= *wanted) return Freeze(std::move(use), std::move(done));
+  if (HasReached(wanted)) return Freeze(std::move(use), std::move(done));
   auto step = std::make_unique<base::Handle>();
   auto waiting = AwaitHeight(wanted, [this, step = step.get(), use = std::move(use),
                                       done = std::move(done)](const base::Result<void>& reached) mutable {
@@ -71,7 +85,8 @@ base::Handle ChannelView::OpenState(UseState use, base::Task done) {
 }
 
 std::optional<base::Handle> ChannelView::AwaitHeight(std::optional<std::uint64_t> wanted, Reached done) {
-  return WaitFor(wanted, !wanted || !answers_while_behind() || wanted > current_height(), std::move(done));
+  const bool is_required = !wanted || !sources_.answers_while_behind(height()) || wanted > current_height();
+  return WaitFor(wanted, is_required, std::move(done));
 }
 
 std::optional<base::Handle> ChannelView::RequireHeight(std::uint64_t wanted, Reached done) {
@@ -79,7 +94,8 @@ std::optional<base::Handle> ChannelView::RequireHeight(std::uint64_t wanted, Rea
 }
 
 std::optional<base::Handle> ChannelView::WaitFor(std::optional<std::uint64_t> wanted, bool is_required, Reached done) {
-  if (wanted && tip_.height >= *wanted) return std::nullopt;
+  if (HasReached(wanted)) return std::nullopt;
+  if (first_catch_up_ && catch_up_waits_ >= kMaxCatchUpWaits) wanted.reset();
   struct Wait {
     Reached done;
     base::Handle growth{};
@@ -96,18 +112,26 @@ std::optional<base::Handle> ChannelView::WaitFor(std::optional<std::uint64_t> wa
   };
   auto owned = std::make_unique<Wait>(std::move(done));
   Wait* const wait = owned.get();
-  const base::Duration timeout = is_required ? kMaxWait : kCommitWait;
+  const base::Duration timeout = is_required || first_catch_up_ ? kMaxWait : kCommitWait;
   wait->timeout = executor_->After(wanted ? timeout : base::Duration::zero(),
                                    [this, alive = lifetime_.Watch(), wait, is_required, error = NotCurrent()] {
-                                     if (!is_required && !alive.expired() && answers_while_behind())
-                                       return wait->End({});
-                                     wait->End(std::unexpected(error));
+                                     if (alive.expired()) return wait->End(std::unexpected(error));
+                                     if (!is_required && answers_while_behind()) return wait->End({});
+                                     wait->End(std::unexpected(first_catch_up_ ? NotCurrent() : error));
                                    });
   if (wanted) {
     wait->growth = observers_.Add([this, wait, wanted] {
       if (is_disputed()) return wait->End(std::unexpected(NotCurrent()));
-      if (tip_.height >= *wanted) wait->End({});
+      if (HasReached(wanted)) wait->End({});
     });
+  }
+  if (wanted && first_catch_up_) {
+    ++catch_up_waits_;
+    wait->checks.emplace_back(lifetime_.Guard([this] { --catch_up_waits_; }));
+    wait->checks.push_back(caught_up_.Add([this, wait, wanted, is_required] {
+      if (is_disputed()) return wait->End(std::unexpected(NotCurrent()));
+      if (HasReached(wanted) || (!is_required && answers_while_behind())) wait->End({});
+    }));
   }
   // A change of collections may turn out to revoke nothing, and then wait for private data without any growth.
   // Blocks that are validated again after a restart may wait in the same way.

@@ -1,6 +1,7 @@
 // A channel as applications and endorsements see it: the validated blocks, and the state that comes of them.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -17,6 +18,12 @@
 
 namespace grapevine::committer {
 
+// A ledger that has never served answers no reads until it has the chain's first end: the one that it has learnt after
+// its start. Clients may have seen later blocks at this peer, before it lost or replaced its ledger.
+struct FirstCatchUp {
+  std::uint64_t end = 0;  // It is 0 while the peer is still asking for the chain's height.
+};
+
 // node::Channel owns one while the channel serves applications, and moves it forward. All services share it, and find
 // it in ChannelViews. Use it on one executor. Each `done` runs in a later event, unless its handle is destroyed.
 class ChannelView {
@@ -25,6 +32,8 @@ class ChannelView {
   static constexpr base::Duration kMaxWait = std::chrono::seconds(5);
   // A request waits so long for blocks that are being committed, which its client may have heard of from another peer.
   static constexpr base::Duration kCommitWait = std::chrono::seconds(1);
+  // Further requests are refused at once during the first catch-up, because other channels need their places.
+  static constexpr std::size_t kMaxCatchUpWaits = 100;
 
   struct Tip {
     std::uint64_t height = 0;
@@ -61,6 +70,13 @@ class ChannelView {
     return stored_.Add(std::move(stored));
   }
   ServiceStates& states() { return states_; }
+  // Sets what the two functions below return. Waits that end with the first catch-up end within this call.
+  void SetStanding(std::optional<FirstCatchUp> first_catch_up, bool is_serving);
+
+  // While this is set, every wait for a height also waits for its end.
+  const std::optional<FirstCatchUp>& first_catch_up() const { return first_catch_up_; }
+  // Returns whether the peer keeps up with the channel well enough to be listed by discovery.
+  bool is_serving() const { return is_serving_; }
 
   // Blocks below this height are shown. It is at least 1 in an open view, and never falls.
   std::uint64_t height() const { return tip_.height; }
@@ -77,7 +93,7 @@ class ChannelView {
   // Returns whether the world state may be older than one that this peer has answered from before.
   bool is_rebuilding() const { return sources_.is_rebuilding(); }
   // Returns whether requests may be answered at height() even if current_height() is greater.
-  bool answers_while_behind() const { return sources_.answers_while_behind(height()); }
+  bool answers_while_behind() const { return !first_catch_up_ && sources_.answers_while_behind(height()); }
   // Returns the height below which the members of the chaincode's collections may be outdated. An empty name stands
   // for all chaincodes.
   std::uint64_t collections_height(const std::string& chaincode) const {
@@ -120,7 +136,7 @@ class ChannelView {
     if (is_disputed()) return std::nullopt;
     return sources_.current_height(height());
   }
-  // Returns the error with which a request fails if there is no such height.
+  // Returns the error with which a request fails if there is no such height, or if it is not reached in time.
   base::Error NotCurrent() const;
   // Waits until the blocks below `wanted` are validated. Returns nothing if they are already, and `done` does not run
   // then. Otherwise it runs once, in a later event, with kUnavailable if they are not validated within kMaxWait.
@@ -136,6 +152,9 @@ class ChannelView {
   using StateTask = std::move_only_function<void(const StateView&)>;
   base::Handle RunJob(StateTask job, base::Task done) const;
   static base::Result<base::Bytes> StateIsNotOpen();
+  bool HasReached(std::optional<std::uint64_t> wanted) const {
+    return wanted && tip_.height >= *wanted && !first_catch_up_;
+  }
   std::optional<base::Handle> WaitFor(std::optional<std::uint64_t> wanted, bool is_required, Reached done);
   base::Handle Freeze(UseState use, base::Task done) const;
 
@@ -143,6 +162,10 @@ class ChannelView {
   base::Workers* workers_;
   Sources sources_;
   Tip tip_;
+  std::optional<FirstCatchUp> first_catch_up_;
+  bool is_serving_ = true;
+  std::size_t catch_up_waits_ = 0;
+  base::Observers<> caught_up_;
   base::Observers<> observers_;
   base::Observers<std::uint64_t, const base::Bytes&> stored_;
   ServiceStates states_;

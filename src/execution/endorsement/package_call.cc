@@ -91,7 +91,8 @@ void PackageCall::FindReferences() {
     FindReferences();
   };
   // A stopped or disputed channel is described at its height, so that it does not hide the packages of others.
-  if (!channel.current_height() && !channel.is_rebuilding()) {
+  // So is a new ledger, because scripts install their packages while it catches up.
+  if ((!channel.current_height() && !channel.is_rebuilding()) || channel.first_catch_up()) {
     pending_ = channel.ReadState(list, listed);
     return;
   }

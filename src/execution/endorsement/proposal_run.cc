@@ -168,7 +168,8 @@ void ProposalRun::Check(const ProposalTarget& target) {
     return std::make_shared<const Proposal>(std::move(proposal));
   };
   // Only for clients that are known the state is opened before the signature is verified: one job does both.
-  if (known_ != nullptr) return AwaitCollections(target.chaincode, std::move(check));
+  // The refusal of a new ledger tells its height, so it needs the signature first.
+  if (known_ != nullptr && !view_->first_catch_up()) return AwaitCollections(target.chaincode, std::move(check));
   auto start = [this, check = std::move(check)]() mutable {
     return context_.environment.workers.Run(base::WorkKind::kVerify, std::move(check),
                                             [this](CheckedProposal proposal) {

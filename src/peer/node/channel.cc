@@ -52,7 +52,7 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
                      }}) {
   appender_.SetEpoch(setup_.configuration.join.sequence);
   parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join, appender_);
-  serving_ = std::make_unique<ChannelServing>(context());
+  serving_ = std::make_unique<ChannelServing>(context(), [this] { UpdateStanding(); });
   serving_->AdvertiseHeight();
   serving_->UpdateWithdrawal();
   if (setup_.state != nullptr) {
@@ -175,6 +175,7 @@ void Channel::UpdateServing(const std::string& peer_fault) {
   const PeerHeights peers = committer_ ? FindPeerHeights(parts_.gossip, setup_.name) : PeerHeights();
   serving_->Update(peer_fault, peers, supply_->is_refused());
   if (committer_) supply_->SetPeersHeight(peers.greatest);
+  UpdateStanding();
 }
 
 ChannelProgress Channel::progress() const {
@@ -213,12 +214,18 @@ void Channel::OfferToApplications() {
 void Channel::UpdateView() {
   if (view_ && !MoveToShown(*view_, *committer_)) CloseView();
   if (!view_ && committer_->height() > 0 && !committer_->is_restored()) OpenView();
+  UpdateStanding();
+}
+
+void Channel::UpdateStanding() {
+  if (view_) view_->SetStanding(serving_->UpdateFirstCatchUp(), IsListed(serving().state));
 }
 
 void Channel::OpenView() {
   const ApplicationParts& parts = *parts_.applications;
   view_ = std::make_unique<committer::ChannelView>(
       environment_, SourcesOf(*committer_, private_data_ ? std::optional(private_data_->reader()) : std::nullopt));
+  UpdateStanding();
   MoveToShown(*view_, *committer_);
   parts.views.opened.Tell(setup_.name, *view_);
   chaincodes_ = std::make_unique<ChannelChaincodes>(

@@ -250,6 +250,7 @@ class Channel {
   void OpenPrivateData();
   void OfferToApplications();
   void UpdateView();
+  void UpdateStanding();
   void OpenView();
   void CloseView();
   void WatchSupply();

@@ -80,6 +80,8 @@ void ChainHeights::UpdateEnd(std::uint64_t stored, const PeerHeights& peers) {
   const bool is_told_by_orderers = orderers_ > 0 && (is_level || executor_.Now() - answered_ <= kAnswerLifetime);
   const bool is_told_by_peers = relies_on_peers && (stored >= peers.greatest || failures_ >= kFailuresBeforeMajority);
   has_stored_end_ = (is_told_by_orderers || is_told_by_peers) && stored >= end_;
+  if (end_ > 0) first_end_ = is_first_end_certain_ ? std::min(first_end_, end_) : end_;
+  is_first_end_certain_ = orderers_ > 0 || has_stored_end_;
   if (!has_stored_end_ && stored >= orderers_) AskIfDue(stored);
 }
 

@@ -56,6 +56,10 @@ class ChainHeights {
   bool is_left_behind() const;
   // Returns the chain's height by the orderers, or else by established peers. It is 0 while neither has answered.
   std::uint64_t end() const { return end_; }
+  // Returns end() as it was when it was first certain, unless that has turned out to be too high. Before that, it is
+  // the last end() that peers have told, or 0.
+  std::uint64_t first_end() const { return first_end_; }
+  bool is_first_end_certain() const { return is_first_end_certain_; }
   // Returns whether this peer has stored a recent end(), which then no longer changes.
   bool has_stored_end() const { return has_stored_end_; }
   // Returns false if the chain has grown no less during the last round of catching up than during the one before.
@@ -85,6 +89,8 @@ class ChainHeights {
   AskOrderers ask_;
   std::uint64_t end_ = 0;
   bool has_stored_end_ = false;
+  std::uint64_t first_end_ = 0;
+  bool is_first_end_certain_ = false;
   std::uint64_t orderers_ = 0;
   base::SteadyTime answered_{};
   std::uint64_t round_end_ = 0;  // The current round of catching up ends at this height.

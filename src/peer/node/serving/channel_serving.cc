@@ -15,21 +15,34 @@
 
 namespace grapevine::node {
 
-ChannelServing::ChannelServing(ChannelContext context)
+ChannelServing::ChannelServing(ChannelContext context, std::function<void()> learnt)
     : context_(context),
-      heights_(context_.environment.executor, std::bind_front(&ChannelServing::AskOrderers, this)),
+      learnt_(std::move(learnt)),
+      heights_(context_.environment.executor,
+               [this](std::function<void(base::Result<std::uint64_t>)> done) {
+                 return AskOrderers([this, done = std::move(done)](base::Result<std::uint64_t> height) {
+                   done(std::move(height));
+                   learnt_();
+                 });
+               }),
       rule_(context_.config.listing, heights_, context_.environment.executor.Now()) {
   if (context_.setup.state == nullptr ||
       (context_.config.listing.endpoint.empty() && context_.parts.applications == nullptr))
     return;
   if (auto* joined = context_.FindChannel()) joined->state_infos().SetRole(channel::kStartingRole, true);
-  const bool has_just_joined =
-      context_.setup.ledger.height() <= std::max<std::uint64_t>(context_.setup.ledger.first_block(), 1);
+  has_just_joined_ = context_.setup.ledger.height() <= std::max<std::uint64_t>(context_.setup.ledger.first_block(), 1);
   ledger_note_ = context_.setup.ledger.Maintain<bool>(
-      [has_just_joined](ledger::BlockStore& store) -> base::Result<bool> {
+      [has_just_joined = has_just_joined_](ledger::BlockStore& store) -> base::Result<bool> {
         return committer::ReadOrWriteNewLedgerNote(store.reader(), has_just_joined);
       },
-      [this, has_just_joined](const base::Result<bool>& is_new) { is_new_ledger_ = is_new.value_or(has_just_joined); });
+      [this](const base::Result<bool>& is_new) {
+        is_new_ledger_ = is_new.value_or(has_just_joined_);
+        learnt_();
+      });
+}
+
+void ChannelServing::Resume() {
+  if (!is_new_ledger_.value_or(has_just_joined_)) rule_.SetHasServed();
 }
 
 void ChannelServing::SetComponents(committer::Committer* committer, privatedata::PrivateData* private_data) {
@@ -41,6 +54,13 @@ base::Handle ChannelServing::AskOrderers(std::function<void(base::Result<std::ui
   return base::Handle(
       [query = std::make_shared<delivery::HeightQuery>(context_.MakeOrdererContext("peer"), context_.FindBlockSources(),
                                                        context_.FindOrderers().is_byzantine, std::move(done))] {});
+}
+
+base::Handle ChannelServing::AskChainEnd(std::function<void(std::uint64_t height)> done) const {
+  return AskOrderers([this, done = std::move(done)](const base::Result<std::uint64_t>& height) {
+    const std::uint64_t by_peers = FindPeerHeights(context_.parts.gossip, context_.setup.name).second_greatest;
+    done(std::max(context_.setup.ledger.height(), height.value_or(by_peers)));
+  });
 }
 
 // Applies the check that other peers apply to this one, after each configuration and for as long as it fails.
@@ -74,6 +94,38 @@ bool ChannelServing::ShowsChainsEnd() const {
          (heights_.has_stored_end() && committer_->shown().height >= heights_.end());
 }
 
+// A program that offers the blocks itself has no orderer to ask.
+bool ChannelServing::IsNewLedger() const {
+  return is_new_ledger_.value_or(true) && !context_.FindBlockSources().empty();
+}
+
+// A wait for private data is no lag: a sibling that is ahead without giving the data has an incomplete state.
+void ChannelServing::UpdateHeights(const PeerHeights& peers) {
+  heights_.Update(context_.setup.ledger.height(), std::max(committer_->shown_height(), committer_->height()), peers);
+}
+
+std::optional<committer::FirstCatchUp> ChannelServing::UpdateFirstCatchUp() {
+  // Each call waits for all blocks of an orderer in this process anyway.
+  if (has_reached_first_end_ || rule_.has_served() || committer_ == nullptr || context_.parts.applications == nullptr ||
+      context_.config.committer.ordered_height || !IsNewLedger())
+    return std::nullopt;
+  if (!heights_.is_first_end_certain()) {
+    const PeerHeights peers = FindPeerHeights(context_.parts.gossip, context_.setup.name);
+    UpdateHeights(peers);
+    // Without orderers, the peers that gossip knows get the time to tell their heights. If none does, the channel
+    // answers until it learns of an end.
+    const ListingConfig& listing = context_.config.listing;
+    const bool has_heard_all = peers.has_all_siblings || context_.parts.gossip.Peers().empty();
+    const base::Duration patience = has_heard_all ? listing.settling_compared : listing.settling;
+    if (heights_.first_end() == 0 && !heights_.failure().empty() &&
+        context_.environment.executor.Now() - started_ >= patience)
+      return std::nullopt;
+  }
+  has_reached_first_end_ = heights_.is_first_end_certain() && committer_->shown().height >= heights_.first_end();
+  if (has_reached_first_end_) return std::nullopt;
+  return committer::FirstCatchUp{.end = heights_.first_end()};
+}
+
 ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const PeerHeights& peers) const {
   const bool has_found_chaincodes = context_.chaincodes && context_.chaincodes->invocable() != nullptr;
   ServingFacts facts{.refusal = committer_ ? FindRefusingState(*committer_) : ServingState::kStopped,
@@ -81,8 +133,7 @@ ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const Peer
                      .exclusion = exclusion_,
                      .progress = FindProgress(peers),
                      .stored = context_.setup.ledger.height(),
-                     // A program that offers the blocks itself has no orderer to ask.
-                     .is_new_ledger = is_new_ledger_.value_or(true) && !context_.FindBlockSources().empty(),
+                     .is_new_ledger = IsNewLedger(),
                      .awaits_private_data = committer_ && committer_->shown().height < committer_->height(),
                      .knows_chaincodes = context_.parts.applications == nullptr || has_found_chaincodes};
   facts.is_restored = committer_ && committer_->is_restored();
@@ -105,13 +156,12 @@ ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const Peer
 void ChannelServing::Update(const std::string& peer_fault, const PeerHeights& peers, bool is_refused) {
   if (committer_) {
     CheckAdmission();
-    // A wait for private data is no lag: a sibling that is ahead without giving the data has an incomplete state.
-    const std::uint64_t validated = std::max(committer_->shown_height(), committer_->height());
-    heights_.Update(context_.setup.ledger.height(), validated, peers);
+    UpdateHeights(peers);
     heights_.UpdateRefusal(is_refused, context_.setup.ledger.height(), peers);
     if (committer_->is_restored() && ShowsChainsEnd()) committer_->EndRestore();
   }
-  const ServingFacts facts = FindFacts(peer_fault, peers);
+  ServingFacts facts = FindFacts(peer_fault, peers);
+  facts.first_catch_up = UpdateFirstCatchUp();
   const ServingStatus before = std::exchange(status_, rule_.Update(context_.environment.executor.Now(), facts));
   if (auto* joined = context_.FindChannel(); joined != nullptr && rule_.has_served()) {
     joined->state_infos().SetRole(channel::kStartingRole, false);

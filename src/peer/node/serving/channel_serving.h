@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,7 +17,8 @@ namespace grapevine::node {
 // returns an error. Use it on one executor.
 class ChannelServing {
  public:
-  explicit ChannelServing(ChannelContext context);
+  // `learnt` runs in a later event when the result of UpdateFirstCatchUp may have changed without a new block.
+  ChannelServing(ChannelContext context, std::function<void()> learnt);
   ChannelServing(const ChannelServing&) = delete;
   ChannelServing& operator=(const ChannelServing&) = delete;
 
@@ -27,8 +29,14 @@ class ChannelServing {
   // Finds the serving state anew. `peer_fault` is empty unless the whole peer has a fault, and `is_refused` says
   // whether every orderer refuses this peer.
   void Update(const std::string& peer_fault, const PeerHeights& peers, bool is_refused);
-  // Skips the waits of a start.
-  void Resume() { rule_.SetHasServed(); }
+  // Returns what a ledger that has never served still lacks, or nothing if the channel answers reads. Call it whenever
+  // more blocks are shown.
+  std::optional<committer::FirstCatchUp> UpdateFirstCatchUp();
+  // Skips the waits of a start, unless the channel has got a new ledger meanwhile.
+  void Resume();
+  // Finds how many blocks the chain has now, by the orderers or else by other peers. `done` runs in a later event,
+  // unless the handle is destroyed.
+  base::Handle AskChainEnd(std::function<void(std::uint64_t height)> done) const;
 
   // Tells other peers whether discovery may list this one in the channel, if that has changed.
   void UpdateWithdrawal();
@@ -44,10 +52,16 @@ class ChannelServing {
  private:
   base::Handle AskOrderers(std::function<void(base::Result<std::uint64_t>)> done) const;
   void CheckAdmission();
+  void UpdateHeights(const PeerHeights& peers);
+  bool IsNewLedger() const;
   bool ShowsChainsEnd() const;
   ServingFacts FindFacts(const std::string& peer_fault, const PeerHeights& peers) const;
 
   ChannelContext context_;
+  std::function<void()> learnt_;
+  const base::SteadyTime started_ = context_.environment.executor.Now();
+  bool has_just_joined_ = false;
+  bool has_reached_first_end_ = false;
   committer::Committer* committer_ = nullptr;
   privatedata::PrivateData* private_data_ = nullptr;
   ChainHeights heights_;

@@ -22,6 +22,8 @@ ServingStatus ServingRule::Update(base::SteadyTime now, const ServingFacts& fact
     current_since_ = now;
 
   ServingStatus status = FindState(now, facts);
+  if (facts.first_catch_up && facts.first_catch_up->end > 0 && !facts.refusal && !facts.is_restored)
+    status.reason += fmt::format("; reads are refused until it has {} blocks", facts.first_catch_up->end);
   state_ = status.state;
   has_served_ |= state_ == ServingState::kServing;
   status.is_stuck = !has_served_ && IsStuck(now);
@@ -74,8 +76,10 @@ ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const Serving
   if (!heights_.has_stored_end() && !IsListed(state_) && !IsSettled(now, facts)) {
     return {ServingState::kCatchingUp, "it is not known yet whether others have more blocks"};
   }
-  if (validated < end) return {ServingState::kConnecting, DescribeHeights(facts)};
-  if (needs_end && !heights_.has_stored_end()) return {ServingState::kConnecting, DescribeUnknownEnd()};
+  // Discovery does not list a peer that refuses reads.
+  const ServingState near = facts.first_catch_up ? ServingState::kCatchingUp : ServingState::kConnecting;
+  if (validated < end) return {near, DescribeHeights(facts)};
+  if ((needs_end && !heights_.has_stored_end()) || facts.first_catch_up) return {near, DescribeUnknownEnd()};
   if (!facts.unknown_organizations.empty() && now - current_since_ < kOrganizationsWait) {
     return {ServingState::kConnecting, fmt::format("no peer of {} is known yet", facts.unknown_organizations)};
   }

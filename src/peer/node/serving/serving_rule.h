@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/executor.h"
+#include "committer/channel_view.h"
 #include "node/serving/chain_heights.h"
 #include "node/serving/listing.h"
 #include "node/serving/serving_state.h"
@@ -30,6 +31,7 @@ struct ServingFacts {
   bool fetches_private_data = false;  // A new ledger has not asked the reachable peers for all that is missing.
   bool knows_chaincodes = true;
   std::string unknown_organizations{};  // those of which no peer is known
+  std::optional<committer::FirstCatchUp> first_catch_up{};  // While this is set, the channel refuses reads.
 };
 
 // A state machine without timers, I/O or errors. ChannelServing owns it.

@@ -10,8 +10,8 @@
 
 namespace grapevine::node {
 
-// The first state that applies counts. The first three refuse calls that read the world state; the others answer them
-// at the validated height.
+// The first state that applies counts. The first three refuse calls that read the world state. The others answer them
+// at the validated height, once a new ledger has caught up (committer::FirstCatchUp).
 enum class ServingState : std::uint8_t {
   kStopped,     // Validation is off, or cannot go on.
   kDisputed,    // Other organisations agree on another world state.

@@ -84,9 +84,11 @@ struct EndorsementSearch {
 
 void EndorseCall::Start() {
   members_ = ListPeers(context_, channel_, request_.chaincode);
-  can_pass_on_ = std::ranges::any_of(members_->Of(context_.identity.msp->id()), [this](const RankedPeer& sibling) {
-    return MayPassOn(sibling, *members_, request_);
-  });
+  const std::vector<RankedPeer>& siblings = members_->Of(context_.identity.msp->id());
+  const auto stands_in = [this](const RankedPeer& sibling) { return StandsIn(sibling, channel_, call_); };
+  if (request_.organizations.empty() && std::ranges::any_of(siblings, stands_in)) return PassOn();
+  can_pass_on_ = std::ranges::any_of(
+      siblings, [this](const RankedPeer& sibling) { return MayPassOn(sibling, *members_, request_); });
   current_height_ = channel_.view.current_height();
   // A Fabric sibling's gateway could choose a peer whose private answer would be discarded.
   const bool runs_at_grapevine =
@@ -370,6 +372,8 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
   if (config_ == nullptr && answer.status.ok()) DiscardIfUnvouched(answer, peer, *members_, request_);
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
   if (answer.is_final && peer.is_self) was_rejected_here_ = true;
+  if (peer.is_self && answer.status.code == StatusCode::kUnavailable && channel_.view.first_catch_up())
+    refusal_ = answer.status;  // Clients try again after this status.
   if (base::Status failure = Check(peer, answer, is_same); failure.ok()) {
     endorsements_[AddressOf(peer)] = *answer.endorsement;
     plan_->Endorsed(endorser);

@@ -1,6 +1,7 @@
 // What the calls of a gateway share. Internal to the library.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -40,6 +41,11 @@ struct GatewayChannel {
   // Returns whether a peer may lack a commit that this gateway has told a client of.
   bool IsBehind(const Member& peer) const { return peer.is_self ? is_behind() : progress.IsBehind(peer); }
   bool is_behind() const { return view.height() < progress.height(); }
+  // Returns the height below which no peer's answer is passed on. This peer may have reported all blocks of the
+  // chain's first end with an earlier ledger.
+  std::uint64_t needed_height() const {
+    return std::max(progress.height(), view.first_catch_up() ? view.first_catch_up()->end : 0);
+  }
 
   committer::ChannelView& view;
   OutcomeReader outcomes;

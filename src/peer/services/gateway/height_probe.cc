@@ -69,7 +69,8 @@ class HeightProbe {
  public:
   HeightProbe(GatewayContext& context, GatewayChannel& channel, PeerAddress address)
       : context_(context), channel_(channel), address_(std::move(address)) {
-    channel.progress.transaction().empty() ? AskForHeight() : AskForStatus();
+    const bool knows_transaction = height_ == channel.progress.height() && !channel.progress.transaction().empty();
+    knows_transaction ? AskForStatus() : AskForHeight();
   }
 
  private:
@@ -140,7 +141,7 @@ class HeightProbe {
   GatewayContext& context_;
   GatewayChannel& channel_;
   PeerAddress address_;
-  std::uint64_t height_ = channel_.progress.height();
+  std::uint64_t height_ = channel_.needed_height();
   base::SteadyTime limit_ = context_.environment.executor.Now() + context_.config.state_wait;
   base::Handle pending_;
 };

@@ -6,7 +6,7 @@
 
 namespace grapevine::services {
 
-// Begins to wait for the peer to reach the height of `channel.progress`, unless such a probe of it is running. The
+// Begins to wait for the peer to reach `channel.needed_height()`, unless such a probe of it is running. The
 // channel owns the probe, so all calls share it, and the channel learns the outcome even if no call waits that long.
 //
 // The peer is asked for the status of a transaction in that block, which it gives as soon as it has committed it. If

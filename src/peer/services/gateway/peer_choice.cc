@@ -75,6 +75,13 @@ bool MayPassOn(const RankedPeer& sibling, const ChannelPeers& peers, const Propo
   return sibling.takes_calls && (executes(sibling) || std::ranges::none_of(peers.others, executes));
 }
 
+bool StandsIn(const RankedPeer& sibling, const GatewayChannel& channel, GatewayCall& call) {
+  if (!channel.view.first_catch_up() || !sibling.has_chaincode || !KnowsMore(sibling, channel.view.height()))
+    return false;
+  const auto is_passed_on = [](const auto& header) { return header.first == kPassedOnHeader; };
+  return sibling.takes_calls || std::ranges::none_of(call.stream().metadata(), is_passed_on);
+}
+
 std::shared_ptr<const ChannelPeers> ListPeers(GatewayContext& context, GatewayChannel& channel,
                                               const std::string& chaincode) {
   const auto rank = [&](const std::shared_ptr<const MemberList>& list) {

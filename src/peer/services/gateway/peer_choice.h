@@ -11,16 +11,22 @@
 
 namespace grapevine::services {
 
+// A gateway sends this gRPC header with each call that it passes on to another gateway. Fabric's peers ignore it.
+inline constexpr const char* kPassedOnHeader = "grapevine-passed-on";
+
 // Whether it executes the chaincode, and so answers /protos.Endorser/ProcessProposal itself.
 bool HasChaincode(const Member& member, const std::string& chaincode);
 // Returns whether it is this peer, or advertises the metadata that only Grapevine's peers have.
 bool IsGrapevine(const Member& member);
 // Whether its gateway takes whole calls. Those of Fabric's peers do, and ask endorsers only. Other nodes are asked as
-// endorsers, never by their gateways: so no call comes back to where it has been.
+// endorsers, unless they stand in: so no call comes back to where it has been.
 bool TakesCalls(const Member& member);
 // Returns whether the request may go to this sibling's gateway. If that cannot execute it, it chooses another peer,
 // which may be behind. So it gets such a request only if no peer is known that could be asked directly.
 bool MayPassOn(const RankedPeer& sibling, const ChannelPeers& peers, const ProposalRequest& request);
+// Returns whether this sibling's gateway endorses a call because this peer's new ledger lacks the present policies.
+// A Grapevine sibling gets only calls without kPassedOnHeader, so that no call comes back.
+bool StandsIn(const RankedPeer& sibling, const GatewayChannel& channel, GatewayCall& call);
 
 // Lists a channel's peers: reachable ones first, then those with the chaincode, then those with the highest ledgers.
 std::shared_ptr<const ChannelPeers> ListPeers(GatewayContext& context, GatewayChannel& channel,

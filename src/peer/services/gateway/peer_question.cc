@@ -53,7 +53,7 @@ void PeerQuestion::FindNewestCommit(std::uint64_t height, std::uint64_t lowest) 
 }
 
 void PeerQuestion::LetCatchUp() {
-  needed_height_ = channel_.progress.height();
+  needed_height_ = channel_.needed_height();
   if (known_height_ >= needed_height_) return Ask();
   ProbeHeight(context_, channel_, address_);
   // While this peer is behind itself, a call that did not wait would fail.

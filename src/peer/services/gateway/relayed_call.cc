@@ -139,7 +139,9 @@ std::vector<RankedPeer> RelayedCall::FindPeers(std::size_t max) const {
       const bool executes =
           method_.is_query && (peer->has_chaincode || is_named_system) && MayAsk(peer->member->organization);
       if (IsOwn(*peer) != is_own) continue;
-      if (executes || (is_own && !checks_answers_ && MayPassOn(*peer, *members_, request_))) found.push_back(*peer);
+      const bool stands_in = is_own && method_.has_proposal && !method_.is_query && StandsIn(*peer, *channel_, call_);
+      if (executes || stands_in || (is_own && !checks_answers_ && MayPassOn(*peer, *members_, request_)))
+        found.push_back(*peer);
     }
   };
   if (!is_named_system) choose(members_->Of(context_.identity.msp->id()), /*is_own=*/true);
@@ -242,6 +244,8 @@ void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) 
   if (answer.status.ok() || answer.is_final || (endorser.is_self && IsAnsweredHereOnly(request_.chaincode))) {
     return call_.Finish(EvaluationResult(std::move(answer), FailureOf(endorser, {})));
   }
+  if (endorser.is_self && answer.status.code == StatusCode::kUnavailable && channel_->view.first_catch_up())
+    refusal_ = WithDetails(answer.status.code, answer.status.message, {FailureOf(endorser, answer.status)});
   if (answer.refusal != QueryRefusal::kNone || MayConcernCollection(endorser, answer.status))
     only_organization_ = endorser.organization;
   TryNext(endorser, std::move(answer.status), answer.refusal);
@@ -267,14 +271,18 @@ void RelayedCall::AskNext() {
   if (method_.has_proposal) call_.KeepMemory(0);
   // A sibling's gateway could go on to another organisation, or back to the peer that has refused.
   const bool needs_endorser = checks_answers_ || FindRefusedQuery(failures_) != nullptr;
-  if (peers_.back().takes_calls && IsOwn(peers_.back()) && !needs_endorser) return AskGateway();
+  const bool takes_call = peers_.back().takes_calls || !method_.is_query;
+  if (takes_call && IsOwn(peers_.back()) && !needs_endorser) return AskGateway();
   const Member& endorser = *peers_.back().member;
   peers_.pop_back();
   AskEndorser(endorser);
 }
 
 void RelayedCall::AskGateway() {
-  PeerConnections::Request request{.method = method_.path, .message = call_.request(), .deadline = call_.deadline()};
+  PeerConnections::Request request{.method = method_.path,
+                                   .message = call_.request(),
+                                   .deadline = call_.deadline(),
+                                   .headers = {{kPassedOnHeader, "1"}}};
   const auto answered = [this](PeerConnections::Answer answer) { TakeGatewaysAnswer(std::move(answer)); };
   if (method_.has_proposal) {
     gateway_ = std::make_unique<PeerQuestion>(context_, *channel_, *peers_.back().member, std::move(request), answered);

@@ -114,7 +114,7 @@ class RelayedCall final : public GatewayTask {
   std::vector<RankedPeer> peers_;
   bool has_all_peers_ = false;
   std::string only_organization_;  // If it is set, only this organisation's peers with the chaincode are still asked.
-  std::optional<base::Status> refusal_;  // the first gateway's that has answered
+  std::optional<base::Status> refusal_;  // that of this peer's new ledger, or else of the first gateway
   std::vector<PeerFailure> failures_;
   std::unique_ptr<EndorserQuestion> endorser_;
   std::unique_ptr<PeerQuestion> gateway_;

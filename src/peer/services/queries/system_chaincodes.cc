@@ -260,14 +260,20 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   if (query == nullptr) return Refuse(std::move(done), fmt::format("{}[Unmapped policy for {}]", denied, resource));
   // Validated blocks never change, so qscc answers at any height. cscc waits for a stored configuration block.
   const bool needs_current = !is_qscc && !channel->is_config_validated();
+  // A new ledger may lack a block or a transaction that this peer has reported before.
+  const std::string too_early = channel->first_catch_up() ? channel->NotCurrent().message : "";
   return Reading::Start(
       channels_, arguments[1], needs_current, FindAnswerTurns(environment_.executor, *channel, function),
-      [query, resource, denied, is_qscc, argument = arguments.size() > 2 ? arguments[2] : "",
+      [query, resource, denied, is_qscc, too_early, argument = arguments.size() > 2 ? arguments[2] : "",
        request = proposal.request](const committer::StateView& state, const msp::ChannelConfig& config,
                                    std::uint64_t number) {
         const auto allowed = CheckReadAccess(config, resource, request);
-        if (allowed) return ResponseOf(query({.state = state, .argument = argument, .config_number = number}));
-        return ErrorResponse(denied + (is_qscc ? "[" + allowed.error().message + "]" : allowed.error().message));
+        if (!allowed)
+          return ErrorResponse(denied + (is_qscc ? "[" + allowed.error().message + "]" : allowed.error().message));
+        Result<std::string> answer = query({.state = state, .argument = argument, .config_number = number});
+        if (!answer && answer.error().code == base::ErrorCode::kNotFound && !too_early.empty())
+          return ErrorResponse(too_early, kUnavailable);
+        return ResponseOf(std::move(answer));
       },
       std::move(done));
 }
