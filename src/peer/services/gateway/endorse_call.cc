@@ -11,7 +11,9 @@
 
 #include "base/error_texts.h"
 #include "base/inspection.h"
+#include "endorsement/admission.h"
 #include "endorsement/proposal_log.h"
+#include "endorsement/system_chaincode.h"
 #include "msp/peer_organizations.h"
 #include "services/gateway/payload_difference.h"
 #include "services/gateway/peer_choice.h"
@@ -97,8 +99,32 @@ void EndorseCall::Start() {
   if (!current_height_ && request_.organizations.empty()) {
     return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + channel_.view.NotCurrent().message);
   }
-  request_.organizations.empty() ? AskFirst() : AskNamed();
+  IsFabricSiblingAhead() ? EvaluateHere() : AskEndorsers();
 }
+
+// Returns whether a Fabric sibling would be asked before this peer, although this one could execute the proposal.
+bool EndorseCall::IsFabricSiblingAhead() const {
+  const std::string& own = context_.identity.msp->id();
+  const auto is_ahead = [this](const RankedPeer& sibling) {
+    return KnowsMore(sibling, channel_.view.height()) && sibling.has_chaincode && !IsGrapevine(*sibling.member);
+  };
+  return std::ranges::any_of(members_->Of(own), is_ahead) && members_->self.has_chaincode && channel_.is_current() &&
+         (request_.organizations.empty() || request_.Names(own)) && !endorsement::IsSystemChaincode(request_.chaincode);
+}
+
+// Only these two refusals count. A Fabric peer's answer to a query of private data is discarded anyway.
+void EndorseCall::EvaluateHere() {
+  const auto evaluated = [this](EndorserAnswer answer) {
+    if (answer.refusal == QueryRefusal::kOverLimit || answer.refusal == QueryRefusal::kShortHistory)
+      failures_.push_back(FailureOf(*members_->self.member, std::move(answer.status), answer.refusal));
+    if (call_.admitted() != nullptr) call_.admitted()->ForgetExecution();
+    AskEndorsers();
+  };
+  evaluation_ = std::make_unique<EndorserQuestion>(context_, channel_, *members_->self.member, request_.signed_proposal,
+                                                   EndorserQuestion::Need::kResponse, evaluated, call_.admitted());
+}
+
+void EndorseCall::AskEndorsers() { request_.organizations.empty() ? AskFirst() : AskNamed(); }
 
 // Passes the call on. RelayedCall parses the request again.
 void EndorseCall::PassOn() { call_.Run(std::make_unique<RelayedCall>(context_, call_, kRelayedEndorse)); }
@@ -329,10 +355,11 @@ void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
                            });
   Lag lag = may_lag ? Lag::kIgnore : Lag::kWait;
   if (!is_compared || peer.is_self || outdated_.contains(AddressOf(peer))) lag = Lag::kRefuse;
+  const History history = !has_whole_history_ && HasShortHistory(failures_) ? History::kWhole : History::kAny;
   auto pending = std::make_unique<EndorserQuestion>(
       context_, channel_, peer, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
-      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(), lag);
-  asked_[endorser] = {.pending = std::move(pending), .lag = lag};
+      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(), lag, history);
+  asked_[endorser] = {.pending = std::move(pending), .lag = lag, .history = history};
 }
 
 bool EndorseCall::AwaitsCurrentAnswer() const {
@@ -379,6 +406,7 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
     plan_->Endorsed(endorser);
     has_current_result_ = has_current_result_ || question.lag == Lag::kRefuse;
     is_within_limit_ = is_within_limit_ || IsGrapevine(peer);
+    has_whole_history_ = has_whole_history_ || IsGrapevine(peer) || question.history == History::kWhole;
   } else {
     // The own endorser has logged its failure, and Check a mismatch.
     if (!peer.is_self && !answer.endorsement && answer.refusal != QueryRefusal::kUnvouched) {

@@ -10,7 +10,7 @@ namespace grapevine::services {
 
 EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
                                    const base::Bytes& signed_proposal, Need need, Done done,
-                                   std::weak_ptr<endorsement::AdmittedCall> call, PeerQuestion::Lag lag)
+                                   std::weak_ptr<endorsement::AdmittedCall> call, PeerQuestion::Lag lag, PeerQuestion::History history)
     : is_own_(endorser.is_self), done_(std::move(done)), call_(std::move(call)) {
   if (is_own_) {  // its chaincodes have only their own limits, as in Fabric's gateways
     const auto ask = [this, &context, signed_proposal, need] {
@@ -27,7 +27,7 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
   if (need == Need::kResponse) request.headers.emplace_back(endorsement::kEvaluationHeader, "1");
   other_.emplace(
       context, channel, endorser, std::move(request), [this](const PeerConnections::Answer& answer) { End(answer); },
-      lag);
+      lag, history);
   timeout_ = executor.After(limit, [this, limit] {
     End(base::Fail(base::ErrorCode::kTimeout, "it has not answered within {} ms",
                    std::chrono::duration_cast<std::chrono::milliseconds>(limit).count()));

@@ -25,7 +25,8 @@ class EndorserQuestion {
   EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
                    const base::Bytes& signed_proposal, Need need, Done done,
                    std::weak_ptr<endorsement::AdmittedCall> call = {},
-                   PeerQuestion::Lag lag = PeerQuestion::Lag::kRefuse);
+                   PeerQuestion::Lag lag = PeerQuestion::Lag::kRefuse,
+                   PeerQuestion::History history = PeerQuestion::History::kAny);
   EndorserQuestion(const EndorserQuestion&) = delete;
   EndorserQuestion& operator=(const EndorserQuestion&) = delete;
 

@@ -41,6 +41,8 @@ struct GatewayChannel {
   // Returns whether a peer may lack a commit that this gateway has told a client of.
   bool IsBehind(const Member& peer) const { return peer.is_self ? is_behind() : progress.IsBehind(peer); }
   bool is_behind() const { return view.height() < progress.height(); }
+  // Returns whether this peer's state is recent enough to answer, although a sibling may have some blocks more.
+  bool is_current() const { return view.is_serving() && !view.first_catch_up() && !is_behind(); }
   // Returns the height below which no peer's answer is passed on. This peer may have reported all blocks of the
   // chain's first end with an earlier ledger.
   std::uint64_t needed_height() const {

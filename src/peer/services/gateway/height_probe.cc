@@ -1,7 +1,5 @@
 #include "services/gateway/height_probe.h"
 
-#include <fmt/format.h>
-
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -9,61 +7,15 @@
 #include <utility>
 
 #include "base/grpc_methods.h"
-#include "common/common.pb.h"
 #include "gateway/gateway.pb.h"
-#include "ledger/varint.h"
-#include "peer/proposal.pb.h"
 #include "services/gateway/endorser_answer.h"
-#include "validation/transaction.h"
-#include "wire/field_reader.h"
-#include "wire/field_writer.h"
+#include "services/gateway/own_requests.h"
 
 namespace grapevine::services {
 
 namespace {
 
 constexpr base::Duration kHeightInterval = std::chrono::milliseconds(50);
-
-// Returns a serialised protos.Proposal for qscc's GetChainInfo.
-std::string MakeChainInfoProposal(const GatewayContext& context, const std::string& channel) {
-  base::Random& random = context.environment.random;
-  common::SignatureHeader creator;
-  creator.set_creator(context.identity.identity.ToString());
-  creator.set_nonce(fmt::format("{:016x}{:016x}", random.Next(), random.Next()));
-  protos::ChaincodeHeaderExtension extension;
-  extension.mutable_chaincode_id()->set_name("qscc");
-  common::ChannelHeader channel_header;
-  channel_header.set_type(common::ENDORSER_TRANSACTION);
-  channel_header.set_channel_id(channel);
-  channel_header.mutable_timestamp()->set_seconds(
-      std::chrono::floor<std::chrono::seconds>(context.environment.executor.WallNow()).time_since_epoch().count());
-  channel_header.set_tx_id(validation::ComputeTransactionId(creator.nonce(), creator.creator()));
-  channel_header.set_extension(extension.SerializeAsString());
-  common::Header header;
-  header.set_channel_header(channel_header.SerializeAsString());
-  header.set_signature_header(creator.SerializeAsString());
-
-  protos::ChaincodeInvocationSpec invocation;
-  *invocation.mutable_chaincode_spec()->mutable_chaincode_id() = extension.chaincode_id();
-  invocation.mutable_chaincode_spec()->mutable_input()->add_args("GetChainInfo");
-  invocation.mutable_chaincode_spec()->mutable_input()->add_args(channel);
-  protos::ChaincodeProposalPayload payload;
-  payload.set_input(invocation.SerializeAsString());
-  protos::Proposal proposal;
-  proposal.set_header(header.SerializeAsString());
-  proposal.set_payload(payload.SerializeAsString());
-  return proposal.SerializeAsString();
-}
-
-// Reads a protos.Response, whose payload is a common.BlockchainInfo.
-std::uint64_t ReadChainHeight(base::ByteView response) {
-  constexpr std::uint32_t kPayloadField = 3;
-  constexpr std::uint32_t kHeightField = 1;
-  for (wire::FieldReader reader(ledger::BytesField(response, kPayloadField)); reader.Next();) {
-    if (reader.field().IsVarint(kHeightField)) return reader.field().integer;
-  }
-  return 0;
-}
 
 class HeightProbe {
  public:
@@ -99,27 +51,20 @@ class HeightProbe {
                             "qscc/GetChainInfo, one of which the channel's ACLs must allow: {}",
                             height_ - 1, answer.status.message));
     }
-    if (const std::uint64_t height = ReadChainHeight(answer.response); height >= height_) return Confirm(height);
+    if (const std::uint64_t height = ReadChainInfo(answer.response).height; height >= height_) return Confirm(height);
     if (IsOver()) return Miss();
     pending_ = context_.environment.executor.After(kHeightInterval, [this] { AskForHeight(); });
   }
 
   bool IsOver() const { return context_.environment.executor.Now() + kHeightInterval >= limit_; }
 
-  // The signed requests of both methods have the request in field 1, and its signature in field 2.
   void Send(const char* method, std::string text, Take take) {
     const auto answered = [this, take](const PeerConnections::Answer& answer) {
       if (!answer) return End(std::unexpected(answer.error()));
       !answer->status.ok() && IsOver() ? Miss() : (this->*take)(*answer);
     };
-    const base::Bytes request(std::move(text));
-    pending_ = context_.identity.crypto.Sign(
-        request, [this, method, request, answered](const base::Result<base::Bytes>& signature) {
-          if (!signature) return End(std::unexpected(signature.error()));
-          base::Bytes message(wire::FieldWriter().Bytes(1, request).Bytes(2, *signature).Take());
-          pending_ = context_.peers.Call(
-              address_, {.method = method, .message = std::move(message), .deadline = limit_}, answered);
-        });
+    CallAsThisPeer(context_, address_, {.method = method, .message = base::Bytes(std::move(text)), .deadline = limit_},
+                   pending_, answered);
   }
 
   void Confirm(std::uint64_t height) {

@@ -3,8 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "base/inspection.h"
+#include "services/gateway/endorser_answer.h"
 #include "services/gateway/height_probe.h"
+#include "services/gateway/own_requests.h"
+#include "services/gateway/peer_choice.h"
 
 namespace grapevine::services {
 
@@ -18,14 +22,15 @@ constexpr base::Duration kOverduePeerWait = std::chrono::milliseconds(150);
 }  // namespace
 
 PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer,
-                           PeerConnections::Request request, Done done, Lag lag)
+                           PeerConnections::Request request, Done done, Lag lag, History history)
     : context_(context),
       channel_(channel),
       address_(AddressOf(peer)),
       known_height_(channel.progress.HeightOf(peer)),
       request_(std::move(request)),
       done_(std::move(done)),
-      lag_(lag) {
+      lag_(lag),
+      must_tell_history_(history == History::kWhole && !IsGrapevine(peer)) {
   const std::uint64_t height = channel.view.height();
   if (lag == Lag::kRefuse) {
     FindNewestCommit(height, std::max(channel.view.first_block(), height - std::min(height, kMaxSearchedBlocks)));
@@ -89,8 +94,27 @@ base::Error PeerQuestion::StillBehind() const {
 
 void PeerQuestion::Ask() {
   probed_.Reset();
+  if (std::exchange(must_tell_history_, false)) {
+    const base::Bytes proposal(MakeChainInfoProposal(context_, channel_.view.config()->channel_id()));
+    return CallAsThisPeer(context_, address_,
+                          {.method = methods::kProcessProposal, .message = proposal, .deadline = request_.deadline},
+                          pending_, [this](const PeerConnections::Answer& answer) { TakeChainInfo(answer); });
+  }
   pending_ = context_.peers.Call(address_, std::move(request_),
                                  [this](PeerConnections::Answer answer) { End(std::move(answer)); });
+}
+
+// The answer is not remembered, because the peer may join again from a snapshot at any time.
+void PeerQuestion::TakeChainInfo(const PeerConnections::Answer& answer) {
+  if (!answer) return End(answer);
+  const EndorserAnswer info = Understand(answer, /*is_own=*/false);
+  if (!info.status.ok()) {
+    return End(base::Fail(base::ErrorCode::kUnavailable,
+                          "it is not asked, because it does not tell by qscc/GetChainInfo whether it has all blocks: {}",
+                          info.status.message));
+  }
+  if (!ReadChainInfo(info.response).is_from_snapshot) return Ask();
+  End(base::Fail(base::ErrorCode::kUnavailable, "it is not asked, because it has joined from a snapshot too"));
 }
 
 void PeerQuestion::End(PeerConnections::Answer answer) {

@@ -23,9 +23,15 @@ class PeerQuestion {
     kRefuse,  // It has failed if it has not caught up with this peer's own state in time.
   };
 
+  // Says which blocks the peer must have kept.
+  enum class History : std::uint8_t {
+    kAny,
+    kWhole,  // A Fabric peer must first say that it has all blocks. Grapevine's peers refuse a short history themselves.
+  };
+
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise.
   PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer, PeerConnections::Request request,
-               Done done, Lag lag = Lag::kRefuse);
+               Done done, Lag lag = Lag::kRefuse, History history = History::kAny);
   PeerQuestion(const PeerQuestion&) = delete;
   PeerQuestion& operator=(const PeerQuestion&) = delete;
 
@@ -36,6 +42,7 @@ class PeerQuestion {
   void GoOnWithout(const base::Error& reason);
   base::Error StillBehind() const;
   void Ask();
+  void TakeChainInfo(const PeerConnections::Answer& answer);
   void End(PeerConnections::Answer answer);
 
   GatewayContext& context_;
@@ -46,6 +53,7 @@ class PeerQuestion {
   PeerConnections::Request request_;
   Done done_;
   Lag lag_;
+  bool must_tell_history_;
   base::Handle pending_;
   base::Handle probed_;
 };

@@ -15,6 +15,11 @@ inline const PeerFailure* FindRefusedQuery(const std::vector<PeerFailure>& failu
   return found == failures.end() || found->refusal == endorsement::QueryRefusal::kNone ? nullptr : &*found;
 }
 
+// Returns whether a peer has refused the call because a history may go on before its snapshot.
+inline bool HasShortHistory(const std::vector<PeerFailure>& failures) {
+  return std::ranges::contains(failures, endorsement::QueryRefusal::kShortHistory, &PeerFailure::refusal);
+}
+
 // Returns the end of a call that no peer has answered after `refused`, which is one of `failures`.
 inline base::UnaryResult ResultOfRefusal(const PeerFailure& refused, const std::vector<PeerFailure>& failures) {
   return {.status = WithDetails(refused.status.code, refused.status.message, failures), .response = {}};
