@@ -128,6 +128,8 @@ class Committer {
   void ShowAfter(IsAwaited is_awaited, WaitEnd wait_end);
   // Reports that fewer blocks may be awaited. The observers of growth may run within this call.
   void AwaitedChanged();
+  // Returns when the oldest waiting block is shown at the latest, as things stand, or nothing if none waits.
+  std::optional<base::SteadyTime> FindWaitEnd() const;
   // These return what applications see. Without ShowAfter, that is all that is validated.
   const ValidatedChain& shown() const { return shown_; }
   ValidatedBlocks shown_blocks() const {

@@ -20,6 +20,11 @@ void Committer::AwaitedChanged() {
   if (Show()) observers_.Tell();
 }
 
+std::optional<base::SteadyTime> Committer::FindWaitEnd() const {
+  if (unshown_.empty() || !wait_end_) return std::nullopt;
+  return wait_end_(unshown_.front().first.height, unshown_.front().second);
+}
+
 void Committer::EndRestore() {
   has_caught_up_ = true;
   environment_.executor.Post(lifetime_.Guard([this] { observers_.Tell(); }));

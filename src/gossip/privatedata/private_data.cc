@@ -14,7 +14,7 @@ void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string
       [this, chain = parts.chain] { return writer_.is_confirmed() ? chain() : nullptr; }, channel);
   collector_.emplace(environment_,
                      SetCollector::Parts{parts.gossip, parts.index, writer_, parts.chain, patience,
-                                         [this] { changes_.Tell(); }, readers_},
+                                         [this] { changes_.Tell(); }, readers_, parts.ask_chain_end},
                      channel, config_, limits);
 }
 
@@ -31,11 +31,35 @@ base::SteadyTime PrivateData::WaitEnd(std::uint64_t end, base::SteadyTime since)
   const MissingTable& table = collector_->table();
   since = std::max(since, table.LastArrival(end));
   // Data of the later blocks of a gap adds at most one threshold, because a slow link could extend the gap for ever.
-  return std::clamp(table.LastArrival(table.SkipGap(end)), since, since + block_wait()) + block_wait();
+  since = std::clamp(table.LastArrival(table.SkipGap(end)), since, since + block_wait());
+  return std::max(since + block_wait(), table.prolonged().end());
 }
 
-const privatestore::SetPlace* PrivateData::FindAwaited() const {
-  return collector_ ? collector_->table().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
+const privatestore::MissingSet* PrivateData::FindAwaited() const {
+  const privatestore::SetPlace* const place = collector_ ? collector_->table().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
+  return place == nullptr ? nullptr : &collector_->table().Find(*place)->set;
+}
+
+std::optional<base::SteadyTime> PrivateData::FindProlongedLimit() const {
+  if (!collector_ || collector_->table().prolonged().end() <= environment_.executor.Now()) return std::nullopt;
+  return collector_->table().prolonged().limit();
+}
+
+bool PrivateData::IsProlongedBy(const privatestore::CollectionName& collection) const {
+  return collector_ && collector_->table().prolonged().IsProlongedBy(collection, environment_.executor.Now());
+}
+
+// The blocks are shown only when the acceptance is stored, so that no query is refused in between. The writer's
+// callback must not call the writer, so that happens in an event of its own.
+void PrivateData::AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end,
+                             privatestore::SetWriter::Done done) {
+  writer_.AcceptLoss(collection, end, [this, collection, end, done = std::move(done)](const base::Result<void>& stored) mutable {
+    auto finish = [this, collection, end, done = std::move(done), stored]() mutable {
+      if (stored && collector_) collector_->AcceptLoss(collection, end);
+      done(stored);
+    };
+    environment_.executor.Post(lifetime_.Guard(std::move(finish)));
+  });
 }
 
 bool PrivateData::IsPending(std::uint64_t block) const {

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,6 +51,8 @@ struct PrivateDataParts {
   // Returns whether the ledger has all blocks of the channel, as far as the peer can tell. Uncommitted sets lose their
   // purged keys only then. If this is empty, the ledger always counts as current.
   std::function<bool()> is_current = {};
+  // If this is empty, blocks wait no longer for holders behind a partition than for others.
+  AskChainEnd ask_chain_end = {};
 };
 
 // node::Channel owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
@@ -130,10 +133,20 @@ class PrivateData {
   base::Duration block_wait() const {
     return config_.waits_one_round ? std::min(kMaxWait, listener_wait()) : config_.pull_retry_threshold;
   }
-  // Returns until when the blocks below `end` wait, if the last was validated at `since`. Arriving data prolongs that.
+  // Returns until when the blocks below `end` wait, if the last was validated at `since`. Arriving data prolongs that,
+  // and so do holders that go on endorsing behind a partition.
   base::SteadyTime WaitEnd(std::uint64_t end, base::SteadyTime since) const;
   // Returns the oldest set that is awaited, or null. It is valid until the end of the event.
-  const privatestore::SetPlace* FindAwaited() const;
+  const privatestore::MissingSet* FindAwaited() const;
+  // Returns until when holders behind a partition can prolong the wait at most, or nothing unless they do so now.
+  std::optional<base::SteadyTime> FindProlongedLimit() const;
+  // Returns whether the holders of this collection's sets do so.
+  bool IsProlongedBy(const privatestore::CollectionName& collection) const;
+  // Sets the collections whose queries fail at the shown height. Their sets prolong no wait. The observers may run
+  // within this call.
+  void SetIncomplete(std::set<privatestore::CollectionName> collections) {
+    if (collector_) collector_->SetIncomplete(std::move(collections));
+  }
   // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
   bool HasUnasked(std::uint64_t height) const { return collector_ && collector_->HasUnasked(height); }
   // Asks the reachable members for all missing sets without the pause before the next round, unless reconciliation is
@@ -159,11 +172,8 @@ class PrivateData {
 
   // Lets queries and listeners go on without the collection's missing values of blocks below `end`, which are still
   // asked for. `done` runs once, in a later event, unless this object is destroyed first. It gets the errors of the
-  // store.
-  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end,
-                  privatestore::SetWriter::Done done) {
-    writer_.AcceptLoss(collection, end, std::move(done));
-  }
+  // store. If the collection prolongs a wait, these blocks then stop waiting for it.
+  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end, privatestore::SetWriter::Done done);
 
   // Returns how much the transient store holds: sets that were pushed and are not known to be committed.
   const privatestore::StoreUse& use() const { return writer_.use(); }

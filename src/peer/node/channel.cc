@@ -1,12 +1,11 @@
 #include "node/channel.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "channel/config_update.h"
 #include "committer/collection_lookup.h"
+#include "node/applications/awaited_data.h"
 #include "node/applications/committer_view.h"
 #include "node/blocks/block_repair.h"
 #include "node/blocks/block_upkeep.h"
@@ -128,7 +127,8 @@ void Channel::OpenPrivateData() {
               [this] {
                 return is_supplied() && IsListed(serving().state) &&
                        serving_->orderers_height() <= setup_.ledger.height();
-              }},
+              },
+          .ask_chain_end = [this](auto done) { return serving_->AskChainEnd(std::move(done)); }},
       setup_.name, config_.private_data, config_.private_data_limits);
   if (!committer_) return;
   committer_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
@@ -309,10 +309,8 @@ ChannelStatus Channel::status() const {
     status.missing_private_data = private_data_->health().missing();
     status.private_data_trouble = private_data_->health().trouble();
     if (status.private_data_trouble.empty() && incomplete_) status.private_data_trouble = incomplete_->trouble();
-    if (const privatestore::SetPlace* set = private_data_->FindAwaited()) {
-      status.awaited_private_data = fmt::format("block {}, transaction {}, chaincode {}, collection {}", set->block,
-                                                set->transaction, set->chaincode, set->collection);
-    }
+    status.awaited_private_data =
+        DescribeAwaitedData(*private_data_, committer_.get(), parts_.gossip, environment_.executor.Now());
   }
   if (committer_) status.validation = committer_->status();
   if (agreement_) {

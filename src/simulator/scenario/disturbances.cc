@@ -55,11 +55,12 @@ class EventEffects {
     using enum Action;
     switch (event_.action) {
       case kJoin:
-        return Hit(Effect::kEmpty, {0s, event_.at});
+        return EmptyLedger({0s, event_.at});
+      case kLostVolume:
+        return EmptyLedger(whole_);
       case kReadOnlyStart:
         return Hit(Effect::kGone, {whole_.from, whole_.until + node::ChannelTable::kOpeningRetry});
       case kDamage:
-      case kLostVolume:
         return Hit(Effect::kEmpty, whole_);
       case kStop:
       case kRestart:
@@ -123,6 +124,11 @@ class EventEffects {
   std::vector<Disturbance> Hit(Effect effect, Period period) const {
     std::vector<Disturbance> found;
     for (const std::string& machine : AffectedMachines(scenario_, event_)) found.push_back({effect, period, machine});
+    return found;
+  }
+  std::vector<Disturbance> EmptyLedger(Period period) const {
+    std::vector<Disturbance> found = Hit(Effect::kEmpty, period);
+    for (Disturbance& disturbance : found) disturbance.empties_ledger = true;
     return found;
   }
   std::vector<Disturbance> HitIf(bool is_harmful, Effect effect) const {

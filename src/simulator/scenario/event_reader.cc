@@ -117,8 +117,8 @@ Event ReadEvent(const YamlValue& value, const Scenario& scenario, const Limits& 
   if (NeedsApplications(kind.action) && !scenario.has_applications()) {
     value.Fail(fmt::format("{} needs applications; add applications: {{every: 1s}}", kind.name));
   }
-  if (kind.action == Action::kLostVolume && scenario.has_applications()) {
-    value.Fail("lostVolume cannot be checked with applications; remove one of the two");
+  if (kind.action == Action::kLostVolume && std::ranges::any_of(scenario.applications.calls, &CallKind::is_private)) {
+    value.Fail("lostVolume cannot be checked with private calls; list only public ones in applications.calls");
   }
   value.Fields(fields);
   if (!has_time) value.Fail(fmt::format("{} needs a time, as at: 10s", kind.name));

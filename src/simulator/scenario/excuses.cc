@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <set>
 #include <utility>
 
 #include "base/error_texts.h"
+#include "privatedata/waiting/prolonged_wait.h"
 #include "scenario/machines.h"
 
 namespace grapevine::scenario {
@@ -99,6 +101,14 @@ Periods Excuses::Find(const std::string& machine, std::initializer_list<Effect> 
   return found;
 }
 
+Periods Excuses::FindLostLedgers(const std::string& peer) const {
+  Periods found;
+  for (const Disturbance& disturbance : history_.disturbances) {
+    if (disturbance.machine == peer && disturbance.empties_ledger) found.push_back(disturbance.period);
+  }
+  return found;
+}
+
 const Excuses::Troubles& Excuses::Of(const std::string& peer) const { return troubles_.at(peer); }
 
 void Excuses::FindReach(const std::string& peer) {
@@ -122,26 +132,52 @@ void Excuses::FindSupply(const std::string& peer) {
   }
 }
 
-// The waits of several blocks overlap, although Fabric's add up.
+// A lost value has endorsers too, which count as holders while they are unreachable.
+std::vector<Excuses::Wait> Excuses::ListWaits(const std::string& peer) const {
+  std::vector<Wait> waits;
+  if (!Has(history_.members, history_.organizations.at(peer))) return waits;
+  const base::Duration threshold = history_.peers.at(peer).pull_retry_threshold;
+  const auto timeout = [&](base::Duration from) { return FirstGap(Of(peer).unsupplied, from, threshold) + threshold; };
+  const auto add_lost = [&](base::Duration from) {
+    const auto is_apart = [&](const auto& other) { return !Reaches(peer, other.first, {from, timeout(from)}); };
+    waits.push_back({from, Period::kNever, timeout(from), std::ranges::any_of(history_.peers, is_apart)});
+  };
+  for (const base::Duration lost : history_.lost_values) {
+    add_lost(lost);
+    for (const Period& emptied : FindLostLedgers(peer)) {
+      if (lost < emptied.from) add_lost(emptied.from);
+    }
+  }
+  for (const auto& [endorsement, block, is_valid, writes] : model_.transactions()) {
+    if (!is_valid || !endorsement->operation.is_private() || block < AdmissionOf(peer)) continue;
+    const base::Duration ordered = history_.blocks[block].time;
+    const base::Duration fetched = FetchTime(peer, *endorsement, ordered);
+    if (fetched > ordered) waits.push_back({ordered, fetched, timeout(ordered), /*may_prolong=*/true});
+  }
+  std::ranges::sort(waits, {}, &Wait::ordered);
+  return waits;
+}
+
+// The waits of several blocks overlap, although Fabric's add up. Only a later block whose holders may be unreachable
+// prolongs a wait, so a holder that has died delays no block beyond the timeout of its last one.
 void Excuses::FindWaits(const std::string& peer) {
   Troubles& troubles = troubles_[peer];
-  const base::Duration threshold = history_.peers.at(peer).pull_retry_threshold;
-  const auto add_wait = [&](base::Duration ordered, base::Duration fetched) {
-    const base::Duration given_up = FirstGap(troubles.unsupplied, ordered, threshold) + threshold;
-    if (fetched > ordered) troubles.waiting.push_back({ordered, std::min(fetched, given_up) + kSpreadTime});
-  };
-  if (Has(history_.members, history_.organizations.at(peer))) {
-    for (const base::Duration lost : history_.lost_values) add_wait(lost, Period::kNever);
-    for (const auto& [endorsement, block, is_valid, writes] : model_.transactions()) {
-      if (!is_valid || !endorsement->operation.is_private() || block < AdmissionOf(peer)) continue;
-      add_wait(history_.blocks[block].time, FetchTime(peer, *endorsement, history_.blocks[block].time));
+  const base::Duration most_added =
+      (privatedata::ProlongedWait::kMaxThresholds - 1) * history_.peers.at(peer).pull_retry_threshold;
+  const std::vector<Wait> waits = ListWaits(peer);
+  for (auto wait = waits.begin(); wait != waits.end(); ++wait) {
+    base::Duration given_up = wait->timeout;
+    for (auto later = std::next(wait); later != waits.end() && later->ordered <= given_up; ++later) {
+      if (later->may_prolong) given_up = std::clamp(later->timeout, given_up, wait->timeout + most_added);
     }
+    troubles.waiting.push_back({wait->ordered, std::min(wait->fetched, given_up) + kSpreadTime});
   }
   troubles.behind = troubles.unsupplied;
   AddPeriods(troubles.behind, troubles.waiting);
 }
 
-// A slow peer starts slowly, and one with an empty ledger needs the block that defines the chaincode.
+// A slow peer starts slowly, and one without a state needs the block that defines the chaincode. A new ledger refuses
+// reads until it shows the chain's end, so it also waits for private data.
 void Excuses::FindOutages(const std::string& peer) {
   Troubles& troubles = troubles_[peer];
   for (const Period& gone : Find(peer, {Effect::kGone}, {})) {
@@ -150,6 +186,9 @@ void Excuses::FindOutages(const std::string& peer) {
   }
   for (const Period& empty : Find(peer, {Effect::kEmpty}, {})) {
     troubles.down.push_back({empty.from, FirstGap(troubles.unsupplied, empty.until)});
+  }
+  for (const Period& emptied : FindLostLedgers(peer)) {
+    troubles.down.push_back({emptied.from, FirstGap(troubles.behind, emptied.until)});
   }
   troubles.without_chaincode = Find(peer, {Effect::kNoChaincode}, kStartTime);
 }
@@ -180,6 +219,16 @@ std::uint64_t Excuses::AdmissionOf(const std::string& peer) const {
 Excuse Excuses::ForAnotherPeersAnswer(const ClientCall& call) const {
   if (call.executors.empty() || Has(call.executors, call.peer)) return {};
   return Overlaps(Of(call.peer).without_chaincode, call.period()) ? kChaincodeIsDown : Excuse();
+}
+
+// A new ledger tells its height at once. It answers reads from the past only if it cannot learn the chain's end.
+bool Excuses::MayHaveGoneBack(const ClientCall& call) const {
+  return std::ranges::any_of(FindLostLedgers(call.peer), [&](Period emptied) {
+    if (emptied.from == 0s || call.ended < emptied.until || !MayBeDown(call.peer, call.period())) return false;
+    const Period since{emptied.until, call.ended};
+    return call.method == ClientCall::Method::kHeight || MayBeMisinformed(call.peer, since) ||
+           MayHang(call.peer, call.peer, since);
+  });
 }
 
 bool Excuses::MayBeDown(const std::string& peer, Period period) const { return Overlaps(Of(peer).down, period); }

@@ -36,6 +36,8 @@ class Excuses {
   // Explains any answer from another peer: a gateway whose own chaincode fails asks whichever peer is next.
   Excuse ForAnotherPeersAnswer(const ClientCall& call) const;
 
+  // Returns whether a call may get a lower height than its peer has shown before it lost its ledger.
+  bool MayHaveGoneBack(const ClientCall& call) const;
   bool MayBeDown(const std::string& peer, Period period) const;
   // Returns whether a peer may lack blocks, or may hold them back for their private data.
   bool MayBeBehind(const std::string& peer, Period period) const;
@@ -57,10 +59,21 @@ class Excuses {
     Periods down;        // It answers no call.
     Periods without_chaincode;
   };
+  // A peer's wait for the private data of one transaction.
+  struct Wait {
+    base::Duration ordered{};
+    base::Duration fetched{};
+    base::Duration timeout{};
+    bool may_prolong = false;  // Its holders may be unreachable, so that earlier blocks wait until its timeout.
+  };
 
   // Returns the periods of a machine's disturbances, each prolonged by `recovery`. kApart counts only towards `other`.
   Periods Find(const std::string& machine, std::initializer_list<Effect> effects, base::Duration recovery,
                const std::string& other = {}) const;
+  // Returns the periods at whose end a peer begins with an empty ledger.
+  Periods FindLostLedgers(const std::string& peer) const;
+  // Returns them in the order of their blocks.
+  std::vector<Wait> ListWaits(const std::string& peer) const;
   const Troubles& Of(const std::string& peer) const;
   void FindReach(const std::string& peer);
   void FindSupply(const std::string& peer);

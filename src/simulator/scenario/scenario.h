@@ -90,6 +90,8 @@ struct CallKind {
   std::string_view name;
   Operation::Function function;
   std::string_view prefix;  // begins its keys; if it is empty, the client asks for the height and then lists accounts
+
+  bool is_private() const { return IsPrivateKey(prefix); }
 };
 
 inline constexpr std::array kCallKinds = {

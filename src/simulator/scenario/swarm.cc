@@ -247,8 +247,10 @@ class Swarm {
   }
 
   std::string DrawApplications() {
-    std::string text =
-        fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", DrawCalls(random_), organizations_.size());
+    const std::string calls = DrawCalls(random_);
+    has_private_data_ =
+        std::ranges::any_of(kCallKinds, [&](const CallKind& kind) { return kind.is_private() && calls.contains(kind.name); });
+    std::string text = fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", calls, organizations_.size());
     const Words members = DrawSomeOrganizations(3);
     text += fmt::format("  collection: [{}]\n", fmt::join(members, ", "));
     text += fmt::format("  blockToLive: {}\n", OneOf({0, 3, 11, 25}));
@@ -379,7 +381,9 @@ class Swarm {
     std::swap(random_, host_random_);
     for (const Action action : kHostFaults) {
       if (action == Action::kLostVolume && has_private_data_) continue;  // It may hold the only copy of a value.
-      if (random_.Chance(1, 4)) text += DrawEvent(KindOf(action));
+      // Few applications have no private calls, so most of those meet a lost volume.
+      const bool is_preferred = action == Action::kLostVolume && has_applications_;
+      if (random_.Chance(is_preferred ? 3 : 1, 4)) text += DrawEvent(KindOf(action));
     }
     std::swap(random_, host_random_);
     return text;
@@ -428,7 +432,7 @@ class Swarm {
   const bool has_applications_;
   bool all_pull_ = false;
   bool has_electing_models_ = false;  // Fabric's peers ignore a leader that has restarted with an earlier clock.
-  bool has_private_data_ = has_applications_;
+  bool has_private_data_ = false;
   Words organizations_;
   Words gone_;  // further organisations, whose machines fall silent at the beginning
   Words peers_;

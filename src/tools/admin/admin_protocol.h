@@ -35,7 +35,7 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 //                 "failure": why it does not run}],
 //                 "privateData": {"sets", "bytes": pushed and not committed yet, "missing": committed sets that should
 //                                 be here, "trouble": why more may be missing; absent if nothing is wrong,
-//                                 "awaited": the oldest set that applications wait for; absent if there is none},
+//                                 "awaited": the oldest awaited set, its holders and the time left; absent if none},
 //                 "validation": {"state": building, current, failing, stopped or notJudged, "height", "secondsLeft",
 //                                "reason", "disputed": true while peers with another world state outvote it,
 //                                "transactions": {"firstBlock", "valid", "invalid", "codes": {name: number}}:
@@ -93,9 +93,10 @@ inline constexpr const char* kAdminPrivateData = "/grapevine.Admin/PrivateData";
 // {"state": complete, incomplete, accepted, unchecked or notMember, "lackingKeys": live keys without their values,
 //  "firstBlock", "lastBlock": of these keys; absent if there are none, "acceptedThrough": a block; absent if no loss is
 //  accepted, "refusesQueries", "unacceptedSets": missing sets of shown blocks, with or without live keys,
-//  "lastSetBlock": of these sets; both are absent if there are none}
+//  "lastSetBlock": of these sets; both are absent if there are none,
+//  "awaitedThrough": the last block that waits for holders behind a partition; only PrivateLoss has it, and only then}
 inline constexpr const char* kAdminPrivateLoss = "/grapevine.Admin/PrivateLoss";
-// {"channel", "chaincode", "collection", "through": the number of a shown block, as a text} -> {}
+// {"channel", "chaincode", "collection", "through": the number of a shown or awaited block, as a text} -> {}
 inline constexpr const char* kAdminAcceptLoss = "/grapevine.Admin/AcceptLoss";
 // {"channel", "folder": to make, an absolute path; empty: one in the data folder} ->
 // {"channel", "folder", "lastBlock", "snapshotHash", "commitHash": both in hexadecimal, the latter empty if there is

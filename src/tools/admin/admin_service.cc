@@ -357,13 +357,17 @@ void AdminService::AcceptLoss(const CallPtr& call) {
   const auto joined = FindPrivateChannel(peer_, channel);
   if (!joined) return Refuse(*call, joined.error());
   const auto block = base::ParseNumber<std::uint64_t>(TextOf(*call, "through"));
-  const std::uint64_t height = (*joined)->committer()->shown().height;
+  const privatestore::CollectionName collection(TextOf(*call, "chaincode"), TextOf(*call, "collection"));
+  privatedata::PrivateData& data = *(*joined)->private_data();
+  // The data of a block that waits as usual is only late.
+  const bool is_prolonged = data.IsProlongedBy(collection);
+  const std::uint64_t height = is_prolonged ? data.gathered_to() : (*joined)->committer()->shown().height;
   if (!block || *block >= height) {
-    return Refuse(*call,
-                  {ErrorCode::kInvalid, fmt::format("only losses below the shown height {} can be accepted", height)});
+    return Refuse(*call, {ErrorCode::kInvalid, fmt::format("only losses below the {} height {} can be accepted",
+                                                           is_prolonged ? "validated" : "shown", height)});
   }
-  (*joined)->private_data()->AcceptLoss(
-      {TextOf(*call, "chaincode"), TextOf(*call, "collection")}, *block + 1,
+  data.AcceptLoss(
+      collection, *block + 1,
       [call](const Result<void>& done) { done ? Answer(*call, json::object()) : Refuse(*call, done.error()); });
 }
 

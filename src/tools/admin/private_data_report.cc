@@ -79,6 +79,9 @@ PrivateDataFacts FindPrivateDataFacts(node::Channel& peer, const channel::Gossip
     facts.store = data.reader().PinnedAt(validator->shown().height);
     facts.shown = std::make_shared<const committer::ValidatedBlocks>(validator->shown_blocks());
   }
+  for (const auto& [name, use] : facts.collections) {
+    if (data.IsProlongedBy(name)) facts.prolonging.insert(name);
+  }
   if (data.asked() == nullptr) return facts;
   std::map<wire::PkiId, std::string> names;
   for (const auto& member : gossip.PeersOfChannel(channel)) {
@@ -154,7 +157,9 @@ base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const priv
     return base::Fail(base::ErrorCode::kNotFound, "chaincode '{}' has no collection '{}' in channel {}",
                       collection.first, collection.second, facts.channel);
   }
-  return DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true, nullptr);
+  GRAPEVINE_ASSIGN(auto&& loss, DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true, nullptr));
+  if (facts.prolonging.contains(collection)) loss["awaitedThrough"] = facts.height - 1;
+  return loss;
 }
 
 }  // namespace grapevine::tools

@@ -26,6 +26,7 @@ struct PrivateDataFacts {
   std::shared_ptr<const committer::ValidatedBlocks> shown{};  // Applications read this state.
   privatestore::Unerased unerased{};
   bool is_unerased_at_fabric = false;  // The Fabric peer's stores in a shared folder may have removed values.
+  std::set<privatestore::CollectionName> prolonging{};  // The unreachable holders of these keep blocks waiting.
 };
 
 // The node keeps private data of the channel.

@@ -190,11 +190,16 @@ Result<void> AcceptLoss(const PrivateDataOptions& options, std::ostream& out) {
                "{} sets of blocks up to {} are missing; those of valid transactions stop listeners for private data\n",
                NumberIn(*loss, "unacceptedSets"), NumberIn(*loss, "lastSetBlock"));
   }
+  if (loss->contains("awaitedThrough")) {
+    fmt::print(out, "blocks up to {} wait for its values, whose holders are unreachable but still endorse\n",
+               NumberIn(*loss, "awaitedThrough"));
+  }
   const bool is_incomplete = loss->value("state", "") == "incomplete";
-  if (is_incomplete || loss->contains("unacceptedSets")) {
+  if (is_incomplete || loss->contains("unacceptedSets") || loss->contains("awaitedThrough")) {
     const std::uint64_t last_key = is_incomplete ? loss->value("lastBlock", std::uint64_t{0}) : 0;
     fmt::print(out, "to accept this loss, repeat the command with --through {}\n",
-               std::max(last_key, loss->value("lastSetBlock", std::uint64_t{0})));
+               std::max({last_key, loss->value("lastSetBlock", std::uint64_t{0}),
+                         loss->value("awaitedThrough", std::uint64_t{0})}));
   }
   return {};
 }

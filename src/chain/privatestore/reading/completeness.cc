@@ -173,6 +173,7 @@ class LackingKeys {
     return {};
   }
 
+  bool HasRemovedValues() { return removed_.Update().has_value(); }
   bool is_over() const { return is_over_; }
 
  private:
@@ -356,6 +357,15 @@ Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, con
     if (lacking) incomplete.insert(collection);
   }
   return incomplete;
+}
+
+std::set<CollectionName> FindOvertaken(const CommittedReader& sets, const committer::StateView& state,
+                                       const std::vector<CollectionName>& collections) {
+  std::set<CollectionName> overtaken;
+  for (const CollectionName& collection : collections) {
+    if (!LackingKeys(sets, state, collection, 0, nullptr).HasRemovedValues()) overtaken.insert(collection);
+  }
+  return overtaken;
 }
 
 }  // namespace grapevine::privatestore

@@ -82,5 +82,9 @@ base::Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const commit
 // Returns those of the collections for which CheckQueryMayAnswer finds such a key.
 base::Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const committer::StateView& state,
                                                       const std::vector<CollectionName>& collections);
+// Returns those of the collections from which later blocks have removed values that this state has, and that are not
+// kept in memory. That happens after a restart, and beyond RemovedSets::kMaxBytes.
+std::set<CollectionName> FindOvertaken(const CommittedReader& sets, const committer::StateView& state,
+                                       const std::vector<CollectionName>& collections);
 
 }  // namespace grapevine::privatestore

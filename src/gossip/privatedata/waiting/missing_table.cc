@@ -241,6 +241,9 @@ void MissingTable::NotFound(const privatestore::SetPlace& place, std::size_t ask
   if (entry == nullptr || !IsInAttempt(*entry)) return;
   const bool is_quick = entry->is_first && asked_peers > 0 && now - entry->since < kRestTime;
   if ((!is_quick && EndAttempt(*entry, asked_peers)) || entry->is_first) actions_.has_changed = true;
+  if (!is_quick && HasOnlyUnreachableEndorsers(*entry) &&
+      prolonged_.NoteUnreachable(place, fetches_.at(place.block).since, now))
+    actions_.asks_chain_end = true;
   entry->request = Request::kResting;
   if (!IsInFetch(entry)) return File(*entry);
   File(*entry);
@@ -285,6 +288,13 @@ bool MissingTable::Reaches(const Holders& holders) const {
           std::ranges::includes(reached_.organizations, holders.organizations));
 }
 
+// Returns whether the set holds its block back, and only unreachable peers are known to have had it.
+bool MissingTable::HasOnlyUnreachableEndorsers(const Entry& entry) const {
+  const auto is_reached = [this](const wire::PkiId& endorser) { return reached_.endorsers.contains(endorser); };
+  return entry.wait == Wait::kBlock && !entry.is_fleeting && !entry.set.endorsers.empty() &&
+         std::ranges::none_of(entry.set.endorsers, is_reached);
+}
+
 // ---- Time
 
 void MissingTable::EndWait(Entry& entry) {
@@ -306,9 +316,35 @@ void MissingTable::EndFleeting(base::SteadyTime now) {
   }
 }
 
+// Readers of WaitEnd must hear of an earlier end even if no fetch has timed out, because a gap has no fetch.
+void MissingTable::SetIncomplete(std::set<privatestore::CollectionName> collections, base::SteadyTime now) {
+  const base::SteadyTime before = prolonged_.end();
+  prolonged_.SetIncomplete(std::move(collections));
+  actions_.has_changed = actions_.has_changed || prolonged_.end() != before;
+  Advance(now);
+}
+
+void MissingTable::AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end, base::SteadyTime now) {
+  now_ = now;
+  if (!prolonged_.IsProlongedBy(collection, now)) return;
+  prolonged_.Forget(collection);
+  actions_.has_changed = true;
+  const auto& awaited = indexes_[kAwaited];
+  for (Entry* const entry : std::vector(awaited.begin(), awaited.lower_bound(StartOfBlock(end)))) {
+    if (privatestore::CollectionOf(entry->set.place) != collection) continue;
+    EndWait(*entry);
+    File(*entry);
+  }
+  Advance(now);
+}
+
+base::SteadyTime MissingTable::NextTimeout() const {
+  return timeouts_.empty() ? kNever : std::max(timeouts_.begin()->first + patience_, prolonged_.end());
+}
+
 void MissingTable::Advance(base::SteadyTime now) {
   now_ = now;
-  while (!timeouts_.empty() && timeouts_.begin()->first + patience_ <= now) {
+  while (NextTimeout() <= now) {
     actions_.has_changed = true;
     const std::uint64_t block = timeouts_.begin()->second;
     // A set that has waited behind those of earlier blocks is not lost.
@@ -357,9 +393,9 @@ MissingTable::Actions MissingTable::Take() {
     }
     if (Count(kResting + is_urgent) > 0) actions_.deadline = std::min(actions_.deadline, rests_[is_urgent].ends);
   }
-  if (!timeouts_.empty()) actions_.deadline = std::min(actions_.deadline, timeouts_.begin()->first + patience_);
   if (read_to_ && FirstBlock(kUnread, read_to_->block) == privatestore::kNoOutage) Read({}, now_);
   FindOldestWait();
+  actions_.deadline = std::min(actions_.deadline, NextTimeout());
   return std::exchange(actions_, {});
 }
 
@@ -379,6 +415,7 @@ void MissingTable::FindOutage(std::uint64_t oldest, base::Duration age) {
     oldest_wait_ = oldest;
     outage_from_ = oldest == privatestore::kNoOutage ? kNever : now_ + kShortestOutage - age;
   }
+  prolonged_.SetOldest(outage_from_ == kNever ? std::nullopt : std::optional(outage_from_ - kShortestOutage), now_);
   while (!past_outages_.empty() && now_ >= past_outages_.front().second) past_outages_.pop_front();
   const auto [past, end] = past_outages_.empty() ? std::pair(privatestore::kNoOutage, kNever) : past_outages_.front();
   actions_.outage = std::min(past, now_ >= outage_from_ ? oldest : privatestore::kNoOutage);

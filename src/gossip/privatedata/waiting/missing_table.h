@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "privatedata/waiting/prolonged_wait.h"
 #include "privatestore/gathering/store_job.h"
 
 namespace grapevine::privatedata {
@@ -29,10 +30,11 @@ struct Holders {
 };
 
 // A state machine without callbacks, timers or I/O: report an event, and carry out what Take returns. Only Advance,
-// EndFleeting and NotFound end waits without data.
+// EndFleeting, NotFound, SetIncomplete and AcceptLoss end waits without data.
 //
 // A block's sets belong to its fetch until they are here, or `patience` is over. That time begins anew when an awaited
 // set of the block, or of an earlier one, is stored. Later the rounds ask for them, and bring them back for an attempt.
+// No fetch times out while its holders, or those of a later block, are alive behind a partition (see ProlongedWait).
 //
 // A set that expires or is purged during the wait leaves a gap: the states from its block up to its removal can never
 // be whole, so these blocks are shown together. Fleeting sets, whose lifetime is within btlPullMargin, leave none,
@@ -87,13 +89,14 @@ class MissingTable {
     std::vector<std::uint64_t> reconciled{};         // A set of each of these blocks has come after its fetch.
     bool has_changed = false;                        // A wait or a first attempt may have ended.
     bool owes_round = false;                         // A set was left out before any peer was asked for it.
+    bool asks_chain_end = false;                     // Report the chain's height to SetChainEnd.
     base::SteadyTime deadline = kNever;              // Call Advance then.
     std::uint64_t outage = privatestore::kNoOutage;  // The present outage has begun at this block.
   };
 
   MissingTable(base::Duration patience, const privatestore::PrivateDataConfig& config,
                const privatestore::PrivateDataLimits& limits)
-      : patience_(patience), config_(config), limits_(limits) {}
+      : patience_(patience), config_(config), limits_(limits), prolonged_(patience) {}
   MissingTable(const MissingTable&) = delete;
   MissingTable& operator=(const MissingTable&) = delete;
 
@@ -111,6 +114,11 @@ class MissingTable {
   void SetReached(Holders reached) { reached_ = std::move(reached); }
   // Ends the wait for fleeting sets whose holders are unreachable.
   void EndFleeting(base::SteadyTime now);
+  void SetChainEnd(std::optional<std::uint64_t> height) { prolonged_.SetChainEnd(height); }
+  // Sets the collections whose queries fail already, so that waiting longer would not help them.
+  void SetIncomplete(std::set<privatestore::CollectionName> collections, base::SteadyTime now);
+  // Ends the waits for the collection's sets of blocks below `end`, and the delay that they cause to other blocks.
+  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end, base::SteadyTime now);
   void Advance(base::SteadyTime now);
   Actions Take();
 
@@ -130,6 +138,7 @@ class MissingTable {
   base::SteadyTime LastArrival(std::uint64_t end) const;
   // Returns the least height from this one on that is in no gap.
   std::uint64_t SkipGap(std::uint64_t height) const;
+  const ProlongedWait& prolonged() const { return prolonged_; }
   // Returns how many sets are due or asked.
   std::size_t busy() const { return Busy(false) + Busy(true); }
   bool may_ask() const {
@@ -197,12 +206,15 @@ class MissingTable {
   void EndWait(Entry& entry);
   void EndFetch(std::uint64_t block);
   bool Reaches(const Holders& holders) const;
+  bool HasOnlyUnreachableEndorsers(const Entry& entry) const;
+  base::SteadyTime NextTimeout() const;
   void FindOldestWait();
   void FindOutage(std::uint64_t oldest, base::Duration age);
 
   base::Duration patience_;
   privatestore::PrivateDataConfig config_;
   privatestore::PrivateDataLimits limits_;
+  ProlongedWait prolonged_;
   base::SteadyTime now_{};
   Holders reached_;
   Actions actions_;

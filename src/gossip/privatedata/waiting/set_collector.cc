@@ -77,6 +77,9 @@ void SetCollector::Act() {
   parts_.readers->SetOutage(actions.outage);
   if (actions.owes_round) rounds_->Owe();
   if (!actions.ask.empty()) requester_.Ask(std::move(actions.ask));
+  if (actions.asks_chain_end && parts_.ask_chain_end) {
+    chain_end_ = parts_.ask_chain_end([this](std::optional<std::uint64_t> height) { table_->SetChainEnd(height); });
+  }
   if (actions.deadline == MissingTable::kNever) timer_.Reset();
   if (std::exchange(deadline_, actions.deadline) != actions.deadline && deadline_ != MissingTable::kNever) {
     timer_ = environment_.executor.After(std::max(deadline_ - Now(), base::Duration::zero()), [this] {
@@ -114,6 +117,16 @@ void SetCollector::AskAgain() {
   rounds_->Owe();
   rounds_->Start(Now());
   look_ = environment_.executor.After(base::Duration::zero(), [this] { Look(); });
+}
+
+void SetCollector::SetIncomplete(std::set<privatestore::CollectionName> collections) {
+  table_->SetIncomplete(std::move(collections), Now());
+  Act();
+}
+
+void SetCollector::AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end) {
+  table_->AcceptLoss(collection, end, Now());
+  Act();
 }
 
 void SetCollector::Received(std::vector<privatestore::ReceivedSet> sets,

@@ -26,6 +26,10 @@ class Rounds;
 // The peers that were asked in vain for the sets of each collection.
 using AskedPeers = std::map<privatestore::CollectionName, std::set<wire::PkiId>>;
 
+// Finds how many blocks the chain has now. `done` runs in a later event, unless the handle is destroyed. It gets nothing
+// if this peer is not current enough to tell new blocks from old ones.
+using AskChainEnd = std::function<base::Handle(std::function<void(std::optional<std::uint64_t> height)> done)>;
+
 // Each event goes into the table, and Act carries out what follows from it. One executor.
 class SetCollector {
  public:
@@ -38,6 +42,7 @@ class SetCollector {
     base::Duration patience;        // See MissingTable.
     std::function<void()> changed;  // It runs when a wait ends without its data, and may destroy the collector.
     std::shared_ptr<privatestore::ReaderHeights> readers;
+    AskChainEnd ask_chain_end = {};  // If it is empty, no wait is prolonged.
   };
   SetCollector(const base::Environment& environment, Parts parts, const std::string& channel,
                const privatestore::PrivateDataConfig& config, privatestore::PrivateDataLimits limits);
@@ -48,6 +53,9 @@ class SetCollector {
   bool HasUnasked(std::uint64_t height) const;
   // Begins a round for all missing sets now, unless reconciliation is off. HasUnasked is true until it has ended.
   void AskAgain();
+  // See MissingTable. Both may call Parts::changed.
+  void SetIncomplete(std::set<privatestore::CollectionName> collections);
+  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end);
   const MissingTable& table() const { return *table_; }
 
  private:
@@ -82,6 +90,7 @@ class SetCollector {
   base::SteadyTime deadline_ = base::SteadyTime::max();
   base::Handle timer_;  // It runs at that deadline of the table.
   base::Handle look_;   // This is the next look, or the page that is being read.
+  base::Handle chain_end_;
 };
 
 }  // namespace grapevine::privatedata

@@ -43,17 +43,24 @@ void IncompleteCollections::Check() {
   is_planned_ = false;
   if (is_checking_ || data_.gathered_to() < committer_.shown().height) return CheckLater();
   is_checking_ = true;
+  struct Checked {
+    base::Result<std::set<CollectionName>> incomplete;
+    std::set<CollectionName> overtaken{};
+  };
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [sets = data_.reader().PinnedAt(committer_.shown().height), shown = committer_.shown_blocks(),
-       names = ListCollectionsWithGaps(data_)] {
+       names = ListCollectionsWithGaps(data_)]() -> Checked {
         const auto state = shown.AtOneMoment();
-        return state ? privatestore::FindIncomplete(sets, *state, names) : std::unexpected(state.error());
+        if (!state) return {std::unexpected(state.error())};
+        return {privatestore::FindIncomplete(sets, *state, names), privatestore::FindOvertaken(sets, *state, names)};
       },
-      [this](base::Result<std::set<CollectionName>> found) {
+      [this](Checked checked) {
         is_checking_ = false;
-        if (found) Report(std::move(*found));
-        if (!found || !found_.empty()) CheckLater();
+        if (checked.incomplete) Report(std::move(*checked.incomplete));
+        if (!checked.incomplete || !found_.empty()) CheckLater();
+        checked.overtaken.insert(found_.begin(), found_.end());
+        data_.SetIncomplete(std::move(checked.overtaken));
       });
 }
 

@@ -1,4 +1,5 @@
-// Finds the collections of a channel whose queries have been refused for a while, so that /troubles can name them.
+// Finds the collections of a channel whose queries are refused, so that /troubles can name them, and so that no block
+// waits longer for their sake.
 #pragma once
 
 #include <chrono>

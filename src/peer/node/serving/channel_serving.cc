@@ -56,7 +56,12 @@ base::Handle ChannelServing::AskOrderers(std::function<void(base::Result<std::ui
                                                        context_.FindOrderers().is_byzantine, std::move(done))] {});
 }
 
-base::Handle ChannelServing::AskChainEnd(std::function<void(std::uint64_t height)> done) const {
+// A peer that is catching up may not have met the holders yet, so it cannot tell whether they are unreachable.
+base::Handle ChannelServing::AskChainEnd(std::function<void(std::optional<std::uint64_t> height)> done) const {
+  if (!IsListed(status_.state)) {
+    return context_.environment.executor.After(context_.config.listing.interval,
+                                               [done = std::move(done)] { done(std::nullopt); });
+  }
   return AskOrderers([this, done = std::move(done)](const base::Result<std::uint64_t>& height) {
     const std::uint64_t by_peers = FindPeerHeights(context_.parts.gossip, context_.setup.name).second_greatest;
     done(std::max(context_.setup.ledger.height(), height.value_or(by_peers)));

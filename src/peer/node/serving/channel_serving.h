@@ -34,9 +34,8 @@ class ChannelServing {
   std::optional<committer::FirstCatchUp> UpdateFirstCatchUp();
   // Skips the waits of a start, unless the channel has got a new ledger meanwhile.
   void Resume();
-  // Finds how many blocks the chain has now, by the orderers or else by other peers. `done` runs in a later event,
-  // unless the handle is destroyed.
-  base::Handle AskChainEnd(std::function<void(std::uint64_t height)> done) const;
+  // Implements privatedata::AskChainEnd, by the orderers or else by the heights of other peers.
+  base::Handle AskChainEnd(std::function<void(std::optional<std::uint64_t> height)> done) const;
 
   // Tells other peers whether discovery may list this one in the channel, if that has changed.
   void UpdateWithdrawal();
