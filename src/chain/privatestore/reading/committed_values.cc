@@ -243,7 +243,9 @@ Result<std::shared_ptr<committer::PrivateCursor>> HeldState::OpenPrivate(ByteVie
                                                                          const query::IndexRange& range) const {
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
-  GRAPEVINE_TRY(CheckQueryMayAnswer(*sets_, *this, CollectionName(chaincode, collection)));
+  // An unknown value may have any place in an index of fields.
+  const QueriedKeys keys = range.columns.empty() ? QueriedKeys{range.first, range.end} : QueriedKeys();
+  GRAPEVINE_TRY(CheckQueryMayAnswer(*sets_, *this, CollectionName(chaincode, collection), keys));
   auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
   GRAPEVINE_ASSIGN(const auto& is_usable, cursor->Open());
   GRAPEVINE_TRY(sets_->CheckNothingLost(CollectionName(chaincode, collection)));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -240,6 +241,21 @@ class LackingKeys {
 
 namespace {
 
+Result<QueryVerdict::Epoch> ReadEpoch(const CommittedReader& sets) {
+  GRAPEVINE_ASSIGN(auto&& progress, sets.ReadProgress());
+  return QueryVerdict::Epoch(std::move(progress.damage), progress.older_end, progress.is_comparing);
+}
+
+// Lets `use` read and change the collection's verdict, which begins anew with each epoch.
+void UseVerdict(QueryGuard& guard, const CollectionName& collection, const QueryVerdict::Epoch& epoch,
+                const std::function<void(QueryVerdict&)>& use) {
+  guard.verdicts.Change([&](auto& verdicts) {
+    QueryVerdict& verdict = verdicts[collection];
+    if (verdict.epoch != epoch) verdict = {.epoch = epoch};
+    use(verdict);
+  });
+}
+
 // Returns a key whose lack makes queries fail.
 // A key that is older than a complete state had its value there, and keeps it while it lives. So only the blocks since
 // the last verdict are checked.
@@ -249,19 +265,11 @@ Result<std::optional<committer::HashedKey>> FindRefusingKey(const CommittedReade
   QueryGuard* const guard = sets.guard();
   const std::uint64_t height = state.height();
   if (guard == nullptr || guard->accepts_every_loss) return std::nullopt;
-  GRAPEVINE_ASSIGN(auto&& progress, sets.ReadProgress());
-  const QueryVerdict::Epoch epoch(std::move(progress.damage), progress.older_end, progress.is_comparing);
-  const auto with_verdict = [&](const auto& use) {
-    guard->verdicts.Change([&](auto& verdicts) {
-      QueryVerdict& verdict = verdicts[collection];
-      if (verdict.epoch != epoch) verdict = {.epoch = epoch};
-      use(verdict);
-    });
-  };
+  GRAPEVINE_ASSIGN(const auto& epoch, ReadEpoch(sets));
   std::uint64_t first = 0;
   std::string suspect;
   std::uint64_t suspect_from = 0;
-  with_verdict([&](const QueryVerdict& verdict) {
+  UseVerdict(*guard, collection, epoch, [&](const QueryVerdict& verdict) {
     const auto later = verdict.heights.upper_bound(height);
     if (later != verdict.heights.begin()) first = *std::prev(later);
     suspect = verdict.lacking_key;
@@ -281,7 +289,7 @@ Result<std::optional<committer::HashedKey>> FindRefusingKey(const CommittedReade
   });
   GRAPEVINE_TRY(suspect.empty() ? Result<void>() : keys.CheckKey(suspect));
   GRAPEVINE_TRY(keys.is_over() ? false : keys.Find(/*checks_unseen=*/true, covers_past));
-  with_verdict([&](QueryVerdict& verdict) {
+  UseVerdict(*guard, collection, epoch, [&](QueryVerdict& verdict) {
     verdict.lacking_key = lacking ? lacking->key_hash : "";
     verdict.lacking_from = first;
     if (keys.is_over()) return;
@@ -289,6 +297,65 @@ Result<std::optional<committer::HashedKey>> FindRefusingKey(const CommittedReade
     if (verdict.heights.size() > kMaxRememberedHeights) verdict.heights.erase(verdict.heights.begin());
   });
   return lacking;
+}
+
+// The list is cut after kMaxNamedLackingKeys + 1 keys. It continues the last one, so that only that list's keys and the
+// blocks since are checked.
+Result<std::shared_ptr<const LackingList>> ListLackingKeys(const CommittedReader& sets,
+                                                           const committer::StateView& state,
+                                                           const CollectionName& collection) {
+  GRAPEVINE_ASSIGN(const auto& epoch, ReadEpoch(sets));
+  GRAPEVINE_ASSIGN(const auto& accepted_end, sets.ReadAcceptedEnd(collection));
+  std::shared_ptr<const LackingList> last;
+  UseVerdict(*sets.guard(), collection, epoch, [&](const QueryVerdict& verdict) { last = verdict.list; });
+  if (last == nullptr || last->height > state.height() || last->accepted_end != accepted_end)
+    last = std::make_shared<const LackingList>();
+  const bool was_cut = last->key_hashes.size() > kMaxNamedLackingKeys;
+  if (last->height == state.height() && !was_cut) return last;
+
+  LackingList list{.height = state.height(), .accepted_end = accepted_end, .searched_to = last->searched_to};
+  const auto add = [&](const HashedKey& key) {
+    list.key_hashes.insert(key.key_hash);
+    return list.key_hashes.size() <= kMaxNamedLackingKeys;
+  };
+  LackingKeys older(sets, state, collection, accepted_end, add);
+  for (const std::string& key_hash : last->key_hashes) GRAPEVINE_TRY(older.CheckKey(key_hash));
+  if (!older.is_over()) {
+    LackingKeys newer(sets, state, collection, std::max(accepted_end, last->searched_to), add);
+    GRAPEVINE_TRY(newer.Find(/*checks_unseen=*/true, /*covers_past=*/last->searched_to == 0));
+    if (!newer.is_over()) list.searched_to = state.height();
+  }
+  const auto made = std::make_shared<const LackingList>(std::move(list));
+  UseVerdict(*sets.guard(), collection, epoch, [&](QueryVerdict& verdict) {
+    if (verdict.list == nullptr || verdict.list->height <= made->height) verdict.list = made;
+  });
+  return made;
+}
+
+// Returns a key that lacks its value and may lie in the range. `lacking` is any key that lacks its value.
+Result<std::optional<HashedKey>> FindRefusingKeyIn(const CommittedReader& sets, const committer::StateView& state,
+                                                   const CollectionName& collection, const QueriedKeys& range,
+                                                   const HashedKey& lacking) {
+  ValueFinder finder(sets, collection);
+  const auto may_be_inside = [&](const std::string& key_hash) -> Result<bool> {
+    GRAPEVINE_ASSIGN(const auto& name, finder.FindName(key_hash));
+    return !name || (*name >= range.first && (range.end.empty() || *name < range.end));
+  };
+  GRAPEVINE_ASSIGN(const bool is_first_inside, may_be_inside(lacking.key_hash));
+  if (is_first_inside) return lacking;
+  GRAPEVINE_ASSIGN(const auto& list, ListLackingKeys(sets, state, collection));
+  if (list->searched_to < state.height()) return lacking;
+  // A listed key's value may have arrived since.
+  std::optional<HashedKey> found;
+  LackingKeys keys(sets, state, collection, list->accepted_end, [&](const HashedKey& key) {
+    found = key;
+    return false;
+  });
+  for (auto key_hash = list->key_hashes.begin(); key_hash != list->key_hashes.end() && !found; ++key_hash) {
+    GRAPEVINE_ASSIGN(const bool is_inside, may_be_inside(*key_hash));
+    if (is_inside) GRAPEVINE_TRY(keys.CheckKey(*key_hash));
+  }
+  return found;
 }
 
 }  // namespace
@@ -336,8 +403,11 @@ Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const Collect
 }
 
 Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const committer::StateView& state,
-                                 const CollectionName& collection) {
-  GRAPEVINE_ASSIGN(const auto& lacking, FindRefusingKey(sets, state, collection));
+                                 const CollectionName& collection, const QueriedKeys& range) {
+  GRAPEVINE_ASSIGN(auto lacking, FindRefusingKey(sets, state, collection));
+  if (lacking && !(range.first.empty() && range.end.empty())) {
+    GRAPEVINE_ASSIGN(lacking, FindRefusingKeyIn(sets, state, collection, range, *lacking));
+  }
   if (!lacking) return {};
   GRAPEVINE_ASSIGN(const auto& set,
                    sets.FindMissing({lacking->block, lacking->transaction, collection.first, collection.second}));

@@ -4,6 +4,7 @@
 // Use these functions in workers' jobs. They block on the disk, and return the errors of the store and the state.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -75,10 +76,19 @@ base::Result<UnacceptedSets> CountUnacceptedSets(const CommittedReader& sets, co
 // Returns the block below which the collection's losses count as accepted.
 base::Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const CollectionName& collection);
 
-// Fails with kUnavailable if the organisation is a member, a live key lacks its value, and that loss is not accepted.
-// It remembers its verdicts, so that it usually takes one read at most. `state` must be frozen.
+// The keys that a query can return. An empty `end` stands for the end of the collection.
+struct QueriedKeys {
+  base::ByteView first{};
+  base::ByteView end{};
+};
+// If more keys of a collection lack their values, no range is answered, because each looks up all their names.
+inline constexpr std::size_t kMaxNamedLackingKeys = 1000;
+
+// Fails with kUnavailable if the organisation is a member, a live key lacks its value, and that loss is not accepted,
+// unless an older set shows that the key lies outside `range`. It remembers its verdicts, so that it usually takes one
+// read at most. `state` must be frozen.
 base::Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const committer::StateView& state,
-                                       const CollectionName& collection);
+                                       const CollectionName& collection, const QueriedKeys& range = {});
 // Returns those of the collections for which CheckQueryMayAnswer finds such a key.
 base::Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const committer::StateView& state,
                                                       const std::vector<CollectionName>& collections);

@@ -23,24 +23,42 @@ std::string HashKeyAndValue(ByteView key, ByteView value) {
   return crypto::Sha256(key).ToString().append(crypto::Sha256(value).view());
 }
 
+Result<std::vector<state::Version>> ValueFinder::ListBefore(const std::string& key_hash,
+                                                            const state::Version& last) const {
+  const std::string prefix = sets_.Key(kKeyKind, CollectionKey(collection_) + key_hash);
+  std::vector<state::Version> older;
+  const auto add = [&](ByteView record, ByteView) {
+    record.remove_prefix(prefix.size());
+    if (const auto version = TakeVersion(record)) older.push_back({version->first, version->second});
+    return older.size() < kMaxSearchedSets;
+  };
+  GRAPEVINE_TRY(sets_.index_->ScanBackward(prefix, prefix + VersionKey(last.block, last.transaction), add));
+  return older;
+}
+
 Result<std::optional<state::Version>> ValueFinder::Find(const committer::HashedKey& key, const state::Version& last) {
   const std::string hashes = key.key_hash + key.value_hash;
-  Result<bool> is_held = IsInSet(last, hashes);
-  if (!is_held) return std::unexpected(is_held.error());
-  if (*is_held) return last;
-  const std::string prefix = sets_.Key(kKeyKind, CollectionKey(collection_) + key.key_hash);
-  std::vector<state::Version> older;
-  const auto listed = sets_.index_->ScanBackward(prefix, prefix + VersionKey(last.block, last.transaction),
-                                                 [&](ByteView record, ByteView) {
-                                                   record.remove_prefix(prefix.size());
-                                                   if (const auto version = TakeVersion(record))
-                                                     older.push_back({version->first, version->second});
-                                                   return older.size() < kMaxSearchedSets;
-                                                 });
-  if (!listed) return std::unexpected(listed.error());
+  GRAPEVINE_ASSIGN(const bool is_in_last, IsInSet(last, hashes));
+  if (is_in_last) return last;
+  GRAPEVINE_ASSIGN(const auto& older, ListBefore(key.key_hash, last));
   for (const state::Version& version : older) {
-    if (is_held = IsInSet(version, hashes); !is_held) return std::unexpected(is_held.error());
-    if (*is_held) return version;
+    GRAPEVINE_ASSIGN(const bool is_held, IsInSet(version, hashes));
+    if (is_held) return version;
+  }
+  return std::nullopt;
+}
+
+Result<std::optional<std::string>> ValueFinder::FindName(const std::string& key_hash) {
+  if (const auto known = names_.find(key_hash); known != names_.end()) return known->second;
+  GRAPEVINE_ASSIGN(const auto& versions, ListBefore(key_hash, {UINT64_MAX, 0}));
+  for (const state::Version& version : versions) {
+    GRAPEVINE_ASSIGN(const auto& set,
+                     sets_.Read({version.block, version.transaction, collection_.first, collection_.second}));
+    if (!set) continue;
+    names_.clear();
+    for (const WrittenValue& write : WrittenValuesOf(*set))
+      names_.emplace(crypto::Sha256(write.key).ToString(), write.key);
+    if (const auto found = names_.find(key_hash); found != names_.end()) return found->second;
   }
   return std::nullopt;
 }

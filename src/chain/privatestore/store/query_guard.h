@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <tuple>
@@ -11,6 +12,14 @@
 #include "privatestore/sets/set_keys.h"
 
 namespace grapevine::privatestore {
+
+// The keys of a collection that lack their values in one world state.
+struct LackingList {
+  std::uint64_t height = 0;
+  std::uint64_t accepted_end = 0;
+  std::uint64_t searched_to = 0;  // No other key of an earlier block lacks its value. It is less if the list is cut.
+  std::set<std::string> key_hashes{};
+};
 
 // What earlier queries have found out about one collection.
 struct QueryVerdict {
@@ -21,6 +30,7 @@ struct QueryVerdict {
   std::set<std::uint64_t> heights{};  // No key lacked its value in these world states.
   std::string lacking_key{};          // The last refusal was for the key with this hash.
   std::uint64_t lacking_from = 0;     // The search that found it began at this block.
+  std::shared_ptr<const LackingList> list{};  // It is null until a range has needed it.
 };
 
 struct QueryGuard {
