@@ -19,6 +19,7 @@ enum class ErrorCause {
   kPutOff,            // A query's job has not begun for lack of memory. No chaincode gets this error.
   kRemovedIndex,      // An index of a collection was removed while a query read it.
   kPrivateQuery,      // An open query of a collection cannot go on at this peer for now.
+  kRemovedValues,     // Later blocks have removed private values that the shown state has.
   kOtherCommitHash,   // A block records another commit hash than its valid transactions give.
   kFailedBuild,       // A chaincode's own build has failed.
 };

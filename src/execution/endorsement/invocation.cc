@@ -174,7 +174,10 @@ class RequestAnswer {
       if (misses == 2) missed->first = {};
       if (misses <= 2) return BeginAfter(*missed);
     }
-    if (!answer) RefuseQuery(answer.error());
+    // A gateway takes a chaincode's error as final, although a sibling may still have the removed value.
+    if (!answer && !RefuseQuery(answer.error()) && answer.error().cause == base::ErrorCause::kRemovedValues &&
+        scope_->root().unavailable.empty())
+      scope_->SetUnavailable(answer.error().message);
     request_ = {};
     context_.values.Update(std::exchange(requests_->forms(), {}));
     if (!answer) NoteShortQuery(answer.error());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/error_cause.h"
 #include "base/error_texts.h"
 #include "crypto/hash.h"
 #include "privatestore/store/exact_index.h"
@@ -80,8 +81,10 @@ base::Result<void> RemovedValues::Update() {
     return true;
   });
   if (!is_complete) {
-    return base::Fail(base::ErrorCode::kUnavailable, "{} of collection '{}': try again, or ask another peer",
-                      texts::kValuesWereRemoved, collection_.second);
+    return base::WithCause(
+        base::ErrorCause::kRemovedValues,
+        base::Fail(base::ErrorCode::kUnavailable, "{} of collection '{}': try again, or ask another peer",
+                   texts::kValuesWereRemoved, collection_.second));
   }
   for (; next < rwsets_.size(); ++next) std::ranges::copy(WrittenValuesOf(*rwsets_[next]), std::back_inserter(values_));
   return {};
