@@ -36,7 +36,8 @@ base::SteadyTime PrivateData::WaitEnd(std::uint64_t end, base::SteadyTime since)
 }
 
 const privatestore::MissingSet* PrivateData::FindAwaited() const {
-  const privatestore::SetPlace* const place = collector_ ? collector_->table().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
+  const privatestore::SetPlace* const place =
+      collector_ ? collector_->table().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
   return place == nullptr ? nullptr : &collector_->table().Find(*place)->set;
 }
 
@@ -53,13 +54,14 @@ bool PrivateData::IsProlongedBy(const privatestore::CollectionName& collection) 
 // callback must not call the writer, so that happens in an event of its own.
 void PrivateData::AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end,
                              privatestore::SetWriter::Done done) {
-  writer_.AcceptLoss(collection, end, [this, collection, end, done = std::move(done)](const base::Result<void>& stored) mutable {
-    auto finish = [this, collection, end, done = std::move(done), stored]() mutable {
-      if (stored && collector_) collector_->AcceptLoss(collection, end);
-      done(stored);
-    };
-    environment_.executor.Post(lifetime_.Guard(std::move(finish)));
-  });
+  writer_.AcceptLoss(collection, end,
+                     [this, collection, end, done = std::move(done)](const base::Result<void>& stored) mutable {
+                       auto finish = [this, collection, end, done = std::move(done), stored]() mutable {
+                         if (stored && collector_) collector_->AcceptLoss(collection, end);
+                         done(stored);
+                       };
+                       environment_.executor.Post(lifetime_.Guard(std::move(finish)));
+                     });
 }
 
 bool PrivateData::IsPending(std::uint64_t block) const {

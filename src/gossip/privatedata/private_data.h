@@ -173,7 +173,8 @@ class PrivateData {
   // Lets queries and listeners go on without the collection's missing values of blocks below `end`, which are still
   // asked for. `done` runs once, in a later event, unless this object is destroyed first. It gets the errors of the
   // store. If the collection prolongs a wait, these blocks then stop waiting for it.
-  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end, privatestore::SetWriter::Done done);
+  void AcceptLoss(const privatestore::CollectionName& collection, std::uint64_t end,
+                  privatestore::SetWriter::Done done);
 
   // Returns how much the transient store holds: sets that were pushed and are not known to be committed.
   const privatestore::StoreUse& use() const { return writer_.use(); }

@@ -49,7 +49,7 @@ struct Disturbance {
   Period period{};
   std::string machine{};
   std::string other{};
-  bool is_silence = false;  // With kSlow or kApart, nothing gets through, so others can notice the fault.
+  bool is_silence = false;      // With kSlow or kApart, nothing gets through, so others can notice the fault.
   bool empties_ledger = false;  // With kEmpty, the peer has no blocks afterwards either.
 
   bool is_outage() const { return is_silence || effect == Effect::kGone || effect == Effect::kEmpty; }

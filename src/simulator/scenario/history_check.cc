@@ -73,7 +73,8 @@ class HistoryCheck {
     if (!is_passed_on || call.method != Method::kEvaluate || !call.operation.is_private()) CheckExecutors(call);
     for (std::uint64_t height = model_.HeightAt(call.ended); height > 0; --height) {
       if (!Matches(call, height)) continue;
-      if (height < shown && !excuses_.MayHaveGoneBack(call)) Report("staleReads", call, fmt::format("height {}, after {} was shown", height, shown));
+      if (height < shown && !excuses_.MayHaveGoneBack(call))
+        Report("staleReads", call, fmt::format("height {}, after {} was shown", height, shown));
       return;
     }
     Report("wrongAnswers", call,

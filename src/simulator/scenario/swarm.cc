@@ -248,8 +248,8 @@ class Swarm {
 
   std::string DrawApplications() {
     const std::string calls = DrawCalls(random_);
-    has_private_data_ =
-        std::ranges::any_of(kCallKinds, [&](const CallKind& kind) { return kind.is_private() && calls.contains(kind.name); });
+    has_private_data_ = std::ranges::any_of(
+        kCallKinds, [&](const CallKind& kind) { return kind.is_private() && calls.contains(kind.name); });
     std::string text = fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", calls, organizations_.size());
     const Words members = DrawSomeOrganizations(3);
     text += fmt::format("  collection: [{}]\n", fmt::join(members, ", "));

@@ -366,9 +366,9 @@ void AdminService::AcceptLoss(const CallPtr& call) {
     return Refuse(*call, {ErrorCode::kInvalid, fmt::format("only losses below the {} height {} can be accepted",
                                                            is_prolonged ? "validated" : "shown", height)});
   }
-  data.AcceptLoss(
-      collection, *block + 1,
-      [call](const Result<void>& done) { done ? Answer(*call, json::object()) : Refuse(*call, done.error()); });
+  data.AcceptLoss(collection, *block + 1, [call](const Result<void>& done) {
+    done ? Answer(*call, json::object()) : Refuse(*call, done.error());
+  });
 }
 
 void AdminService::Snapshot(const CallPtr& call) {

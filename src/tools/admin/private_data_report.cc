@@ -157,7 +157,8 @@ base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const priv
     return base::Fail(base::ErrorCode::kNotFound, "chaincode '{}' has no collection '{}' in channel {}",
                       collection.first, collection.second, facts.channel);
   }
-  GRAPEVINE_ASSIGN(auto&& loss, DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true, nullptr));
+  GRAPEVINE_ASSIGN(auto&& loss,
+                   DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true, nullptr));
   if (facts.prolonging.contains(collection)) loss["awaitedThrough"] = facts.height - 1;
   return loss;
 }

@@ -19,7 +19,7 @@ class CompletenessTest : public OpenStoreWorld {
   }
   // Returns "answers", or the block that the refusal names.
   std::string Verdict(const committer::StateView& state) {
-    const std::string error = ErrorOf(CheckQueryMayAnswer(reader_, state, name_));
+    const std::string error = ErrorOf(CheckQueryMayAnswer(reader_, state, name_, range_));
     const std::size_t block = error.find("block ");
     return error.empty()                ? "answers"
            : block == std::string::npos ? error
@@ -41,6 +41,12 @@ class CompletenessTest : public OpenStoreWorld {
     EXPECT_TRUE(Job().has_accepted);
     work_.accepted.clear();
   }
+  std::string VerdictFor(base::ByteView first, base::ByteView end) {
+    range_ = {first, end};
+    return Verdict();
+  }
+
+  QueriedKeys range_;
 };
 
 TEST_F(CompletenessTest, OnlyALiveKeyWithoutItsValueRefuses) {
@@ -281,6 +287,68 @@ TEST_F(CompletenessTest, NoFaultMakesAnIncompleteCollectionAnswer) {
       return verdict == "block 1" ? "" : verdict;
     });
   }
+}
+
+TEST_F(CompletenessTest, ARangeIsRefusedOnlyForAKeyThatMayLieInIt) {
+  PushAndCommit("held", {{"ann", "1"}, {"bob", "1"}, {"eve", "1"}});
+  Commit("bob", {{"bob", "2"}});
+  Settle();
+  EXPECT_EQ(VerdictFor("ann", "bob"), "answers");
+  EXPECT_EQ(VerdictFor("bob", "boc"), "block 2");
+  EXPECT_EQ(VerdictFor("boc", ""), "answers");
+  EXPECT_EQ(VerdictFor("", "c"), "block 2");
+  EXPECT_EQ(VerdictFor("", ""), "block 2");
+  Commit("eve", {{"eve", "2"}});
+  Settle();
+  EXPECT_EQ(VerdictFor("ann", "bob"), "answers");
+  EXPECT_EQ(VerdictFor("boc", ""), "block 3");
+  Receive(3, {{"eve", "2"}});
+  Settle();
+  EXPECT_EQ(VerdictFor("boc", ""), "answers") << "the value has arrived at the same height";
+  Commit("new key", {{"zoe", "1"}});
+  Settle();
+  EXPECT_EQ(VerdictFor("ann", "bob"), "block 4") << "the name of a new key is unknown";
+}
+
+TEST_F(CompletenessTest, ARangeLooksAtOldMissingSetsOnce) {
+  PushAndCommit("held", {{"a", "0"}, {"b", "0"}});
+  for (int i = 1; i <= 300; ++i) Commit("lost" + std::to_string(i), {{"a", std::to_string(i)}});
+  PushAndCommit("replaces", {{"a", "last"}});
+  Commit("lacking", {{"b", "1"}});
+  Settle();
+  range_ = {"a", "b"};
+  const std::int64_t first_reads = CountReads("answers");
+  PushAndCommit("next", {{"a", "1"}});
+  Settle();
+  EXPECT_LT(CountReads("answers"), first_reads / 2);
+}
+
+TEST_F(CompletenessTest, NoRangeIsAnsweredBesideTooManyLackingKeys) {
+  Writes before;
+  for (std::size_t i = 0; i < kMaxNamedLackingKeys; ++i) before.push_back({"k" + std::to_string(i), "1"});
+  Writes after = before;
+  for (auto& write : after) write.value = "2";
+  before.push_back({"last", "1"});
+  PushAndCommit("held", before);
+  Commit("many", after);
+  Commit("one more", {{"last", "2"}});
+  Settle();
+  EXPECT_NE(VerdictFor("a", "b"), "answers");
+  Receive(3, {{"last", "2"}});
+  Settle();
+  EXPECT_EQ(VerdictFor("a", "b"), "answers");
+}
+
+TEST_F(CompletenessTest, NoFaultMakesARangeAnswerWithoutItsKey) {
+  PushAndCommit("held", {{"a", "1"}, {"z", "1"}});
+  Commit("inside", {{"a", "2"}});
+  Commit("outside", {{"z", "2"}});
+  Settle();
+  ExpectEachFaultReported([&] {
+    NewProcess();
+    const std::string verdict = VerdictFor("a", "b");
+    return verdict == "block 2" ? "" : verdict;
+  });
 }
 
 }  // namespace

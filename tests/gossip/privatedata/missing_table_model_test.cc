@@ -40,6 +40,11 @@ class PlayedMissingSets {
       ReadPage();
     } else if (kind < 79) {
       Resume(/*restarts=*/kind == 77);
+    } else if (kind < 80) {
+      may_end_waits = true;
+      table_->SetIncomplete(random_.Chance(1, 2) ? std::set<privatestore::CollectionName>{{"cc", "c"}}
+                                                 : std::set<privatestore::CollectionName>(),
+                            now_);
     } else {
       may_end_waits = true;
       Pass(static_cast<int>(random_.Below(40)) * 100ms);
@@ -72,10 +77,12 @@ class PlayedMissingSets {
     privatestore::StoreOutcome outcome;
     const std::uint64_t block = next_block_++;
     const bool is_new = !random_.Chance(1, 5);
+    const std::vector<wire::PkiId> endorsers(random_.Below(2));
+    if (is_new && !endorsers.empty()) last_endorsed_ = now_;
     for (std::uint64_t i = 1 + random_.Below(3); i > 0; --i) {
       const privatestore::SetPlace place{block, i, random_.Chance(1, 10) ? "_lifecycle" : "cc", "c"};
       const privatestore::MissingSet set{
-          place, "id", "hash", {"Org1MSP"}, {}, !random_.Chance(1, 6), random_.Chance(1, 5) ? block + 3 : 0};
+          place, "id", "hash", {"Org1MSP"}, endorsers, !random_.Chance(1, 6), random_.Chance(1, 5) ? block + 3 : 0};
       all_[place] = set;
       disk_[place] = {is_new && set.is_valid, now_};
       if (random_.Chance(1, 10)) table_->Listed({set}, false, now_);  // A round has seen it first.
@@ -133,7 +140,7 @@ class PlayedMissingSets {
           outcome.listed_missing.emplace_back(place, privatestore::MissingRecord()).second;
       record.is_awaited = stored.is_awaited;
       record.facts.expires_with = all_.at(place).expires_with;
-      began_[place.block] = now_;
+      last_endorsed_ = began_[place.block] = now_;
     }
     table_->Update(outcome, now_);
   }
@@ -155,6 +162,7 @@ class PlayedMissingSets {
     EXPECT_TRUE(actions.outage == privatestore::kNoOutage || actions.deadline != MissingTable::kNever)
         << "the outage never ends";
     deadline_ = actions.deadline;
+    if (actions.asks_chain_end) table_->SetChainEnd(random_.Chance(1, 4) ? std::nullopt : std::optional(next_block_));
     for (const privatestore::MissingSet& set : actions.ask) {
       EXPECT_TRUE(set.hash == "hash" && !set.organizations.empty() && disk_.contains(set.place));
       asked_.insert(set.place);
@@ -181,7 +189,8 @@ class PlayedMissingSets {
         continue;
       }
       const bool is_awaited = table_->FindAwaited({place.block, place.transaction}, {place.block, place.transaction});
-      EXPECT_TRUE(wait > Wait::kNobody || now_ < began_.at(place.block) + kThreshold) << "only arrivals prolong a wait";
+      EXPECT_TRUE(wait > Wait::kNobody || now_ < std::max(began_.at(place.block), last_endorsed_) + kThreshold)
+          << "only arrivals and the blocks of unreachable endorsers prolong a wait";
       EXPECT_TRUE(wait != Wait::kBlock || (is_awaited && stored->second.is_awaited));
       EXPECT_TRUE(!stored->second.is_awaited || table_->IsPending(place.block)) << "the store was not told of the end";
       const bool is_lasting = set.expires_with == 0 && place.chaincode == "cc" && !config_.waits_one_round;
@@ -214,6 +223,7 @@ class PlayedMissingSets {
   std::optional<MissingTable> table_;
   base::SteadyTime now_ = base::SteadyTime() + 1h;
   base::SteadyTime deadline_ = MissingTable::kNever;
+  base::SteadyTime last_endorsed_{};  // No wait for a set with endorsers has begun later.
   std::uint64_t next_block_ = 1;
   std::map<privatestore::SetPlace, privatestore::MissingSet> all_;
   std::map<privatestore::SetPlace, Stored> disk_;

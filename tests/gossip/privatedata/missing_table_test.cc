@@ -380,5 +380,71 @@ TEST_F(FetchWaitsTest, ManySetsRestLongerButAtMostATenthOfTheThreshold) {
   EXPECT_EQ(asked_, "1234567891");
 }
 
+// No peer gives a set, and the chain's height is `chain_end_` whenever the table asks for it.
+class ProlongedFetchTest : public FetchWaitsTest {
+ protected:
+  // Lets the next retry of the set fail.
+  void AskInVain(const privatestore::MissingSet& set) {
+    if (table_->Find(set.place)->request == MissingTable::Request::kResting) WaitsAfter(1s);
+    table_->SetReached(reached_);
+    table_->NotFound(set.place, 0, /*has_waited=*/false, Now());
+    if (table_->Take().asks_chain_end) table_->SetChainEnd(chain_end_);
+    Act();
+  }
+  // Block 1 waits from the start, and the table has the chain's end after 5 s. Block 2 comes after 15 s. Returns the
+  // waits after 25 s.
+  std::string WaitsWithLater(const privatestore::MissingSet& later) {
+    const base::SteadyTime began = Now();
+    Miss({Set(At(1))});
+    WaitsAfter(5s);
+    AskInVain(Set(At(1)));
+    WaitsAfter(began + 15s - Now());
+    Miss({later});
+    AskInVain(later);
+    return WaitsAfter(began + 25s - Now());
+  }
+
+  std::uint64_t chain_end_ = 2;
+  Holders reached_;
+};
+
+TEST_F(ProlongedFetchTest, ALaterSetOfUnreachableEndorsersBeginsAllWaitsAgain) {
+  EXPECT_EQ(WaitsWithLater(Set(At(2))), "AA--");
+  EXPECT_EQ(WaitsAfter(9s), "AA--");
+  EXPECT_EQ(WaitsAfter(1s), "----");
+}
+
+TEST_F(ProlongedFetchTest, ABlockThatWasOrderedBeforeTheWaitProlongsNothing) {
+  chain_end_ = 3;
+  EXPECT_EQ(WaitsWithLater(Set(At(2))), "-A--");
+}
+
+TEST_F(ProlongedFetchTest, ASetWithAReachableEndorserOrWithoutAnyProlongsNothing) {
+  privatestore::MissingSet later = Set(At(2));
+  later.endorsers.push_back(*wire::PkiId::From(std::string(32, 'r')));
+  reached_.endorsers = {later.endorsers.back()};
+  EXPECT_EQ(WaitsWithLater(later), "-A--");
+  Start();
+  later.endorsers.clear();
+  EXPECT_EQ(WaitsWithLater(later), "-A--");
+}
+
+TEST_F(ProlongedFetchTest, ASetForWhichNoBlockWaitsLongProlongsNothing) {
+  for (const auto& later : {Set(At(2), /*block_to_live=*/10), Set(At(2), 0, /*is_valid=*/false),
+                            Set({2, 0, "_lifecycle", "_implicit_org_Org1MSP"})}) {
+    Start();
+    EXPECT_EQ(WaitsWithLater(later).front(), '-');
+  }
+}
+
+TEST_F(ProlongedFetchTest, AnIncompleteCollectionProlongsNothing) {
+  ASSERT_EQ(WaitsWithLater(Set(At(2))), "AA--");
+  table_->SetIncomplete({{"cc", "other"}}, Now());
+  EXPECT_FALSE(Act());
+  table_->SetIncomplete({{"cc", "c"}}, Now());
+  EXPECT_TRUE(Act());
+  EXPECT_EQ(WaitsAfter(0s), "-A--");
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

@@ -47,8 +47,10 @@ TEST(LatePrivateData, EventsAndCommitStatusesOfTheBlockAndLaterOnesWait) {
   EXPECT_TRUE(node.HasAnswer(earlier));
   for (const auto& call : waiting) EXPECT_FALSE(node.HasAnswer(call));
   EXPECT_TRUE(node.channel().is_held_for_private_data());
-  EXPECT_EQ(node.channel().status().awaited_private_data,
-            "block 3, transaction 0, chaincode marbles, collection prices");
+  const std::string awaited = node.channel().status().awaited_private_data;
+  EXPECT_TRUE(awaited.starts_with("block 3, transaction 0, chaincode marbles, collection prices, endorsed by ") &&
+              awaited.contains("; the wait ends in 1"))
+      << awaited;
   node.Push();
   node.RunFor(1s);
   for (const auto& call : waiting) EXPECT_TRUE(node.HasAnswer(call));

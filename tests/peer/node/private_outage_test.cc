@@ -179,5 +179,25 @@ TEST(PrivateOutage, AListenerGetsWhatExpiredWhileItWaitedButNothingPurged) {
   EXPECT_FALSE(later().messages.at(1).contains("kept value"));
 }
 
+// A gateway asks a sibling after that status, but not after a chaincode's error.
+TEST(PrivateOutage, AfterARestartAReadOfARemovedValueIsUnavailable) {
+  OutageNode node(testing::kCollection);
+  node.Write({{"a", "0"}});
+  node.Order({{"b", "1"}});
+  node.RunFor(1s);
+  node.Purge("a");
+  node.Rejoin();
+  node.RunFor(2s);
+  EXPECT_EQ(node.Ask({"read:a"}), "UNAVAILABLE");
+}
+
+TEST(PrivateOutage, ARangeIsAnsweredIfTheLackingKeyIsKnownToLieOutside) {
+  OutageNode node(testing::kCollection);
+  node.Write({{"a", "0"}, {"zebra", "0"}});
+  node.Order({{"zebra", "1"}});
+  node.RunFor(61s);
+  EXPECT_EQ(node.Ask({"range", "read:zebra"}), "1 rows, error");
+}
+
 }  // namespace
 }  // namespace grapevine::node

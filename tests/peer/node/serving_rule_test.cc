@@ -254,5 +254,23 @@ TEST_F(ServingRuleTest, OneClaimCountsOnlyIfNothingContradictsIt) {
   EXPECT_EQ(After(31s), "stalled");
 }
 
+TEST_F(ServingRuleTest, TheFirstEndIsTheOrderersFirstAnswerOrElseThatOfMostPeers) {
+  Reach(10);
+  LoseOrderers();
+  peers_.greatest = peers_.most_established = 5000;
+  After(2s);
+  peers_ = {};
+  After(1min);
+  EXPECT_EQ(heights_.first_end(), 5000U) << "peers that are gone have still been right";
+  EXPECT_FALSE(heights_.is_first_end_certain());
+  chain_ = 100;
+  After(30s);
+  chain_ = 200;
+  Reach(100);
+  After(15s);
+  EXPECT_EQ(std::pair(heights_.first_end(), heights_.end()), (std::pair<std::uint64_t, std::uint64_t>(100, 200)));
+  EXPECT_TRUE(heights_.is_first_end_certain());
+}
+
 }  // namespace
 }  // namespace grapevine::node

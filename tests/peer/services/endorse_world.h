@@ -108,13 +108,17 @@ struct OtherEndorser {
   base::UnaryResult ChainInfo() const {
     protos::ProposalResponse response;
     response.mutable_response()->set_status(height ? 200 : 500);
-    response.mutable_response()->set_payload(wire::FieldWriter().Integer(1, height.value_or(0)).Take());
+    wire::FieldWriter info;
+    info.Integer(1, height.value_or(0));
+    if (is_from_snapshot) info.Element(4, {});  // A snapshot of the genesis block has only default values.
+    response.mutable_response()->set_payload(info.Take());
     return {.status = {}, .response = base::Bytes(response.SerializeAsString())};
   }
 
   simulation::Host& host;
   GivenAnswers answers;
   std::optional<std::uint64_t> height{};  // Without it, qscc's GetChainInfo is refused.
+  bool is_from_snapshot = false;
   std::vector<std::unique_ptr<base::UnaryCall>> waiting{};
   base::Handle serving{};
 };

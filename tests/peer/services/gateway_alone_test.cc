@@ -389,6 +389,7 @@ TEST(GatewayAlone, APeerThatHasNotAnnouncedItselfStillEndorses) {
 
 TEST(GatewayAlone, TheHighestOfSeveralSiblingsThatAreAheadEvaluates) {
   EndorseWorld world;
+  world.chain.SetStanding(std::nullopt, /*is_serving=*/false);
   for (const std::uint64_t height : {4U, 5U, 9U, 6U}) {
     world.others.push_back(
         std::make_unique<OtherEndorser>(world.AddFabricPeer("at" + std::to_string(height), height).host));

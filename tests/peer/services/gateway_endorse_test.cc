@@ -103,6 +103,7 @@ TEST(GatewayEndorse, AColleagueFirstWhileThisPeerIsBehind) {
   EndorseWorld world;
   DefineChaincode(world.chain, "basic", 1, SignedByMembersOf({"Org1MSP"}));
   world.AddEndorser(0, 1);
+  world.members.members.back().chaincodes.push_back(LifecycleOfNode());
   world.members.members.back().height = world.chain.height() + 5;
   EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
   EXPECT_THAT(world.own.answers.asked, IsEmpty());

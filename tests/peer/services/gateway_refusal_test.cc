@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/grpc_methods.h"
 #include "services/endorse_world.h"
 #include "services/gateway/prepared_transaction.h"
 #include "testnet/results.h"
@@ -76,7 +77,7 @@ TEST(GatewayRefusal, ALowerLimitElsewhereFailsNoTransactionThatGrapevineHasEndor
 TEST(GatewayRefusal, AShortHistoryGoesToASiblingButToNoOtherOrganisation) {
   RefusalWorld world;
   const OtherEndorser& other = world.AddEndorser(1, 0);
-  OtherEndorser& sibling = world.AddEndorser(0, 1);
+  OtherEndorser& sibling = world.AddGrapevine(0, 1);
   world.own.answers.Refuse(QueryRefusal::kShortHistory);
   EXPECT_EQ(world.Evaluate(), "result of peer1.org1");
   EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
@@ -85,8 +86,56 @@ TEST(GatewayRefusal, AShortHistoryGoesToASiblingButToNoOtherOrganisation) {
   EXPECT_THAT(other.answers.asked, IsEmpty());
 }
 
-TEST(GatewayRefusal, AFabricSiblingThatIsAheadAnswersOnlyPublicCalls) {
+TEST(GatewayRefusal, AShortHistoryGoesOnlyToAFabricSiblingThatSaysItHasAllBlocks) {
+  for (const bool is_ahead : {false, true}) {
+    RefusalWorld world;
+    OtherEndorser& sibling = world.AddEndorser(0, 1);
+    if (is_ahead) ++world.members.members.back().height;
+    world.own.answers.Refuse(QueryRefusal::kShortHistory);
+    world.ExpectFailure(StatusCode::kFailedPrecondition, "refused by own");
+    sibling.height = world.chain.height();
+    sibling.is_from_snapshot = true;
+    world.ExpectFailure(StatusCode::kFailedPrecondition, "refused by own");
+    EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({"Org1MSP"}))->code(), StatusCode::kFailedPrecondition);
+    EXPECT_THAT(sibling.answers.asked, IsEmpty());
+    sibling.is_from_snapshot = false;
+    EXPECT_EQ(world.Evaluate(), "result of peer1.org1");
+    EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
+  }
+}
+
+TEST(GatewayRefusal, AFabricPeerFromASnapshotConfirmsAWholeHistory) {
   RefusalWorld world;
+  DefineChaincode(world.chain, "basic", 1, SignedByMembersOf({"Org1MSP", "Org2MSP"}, 2));
+  world.AddEndorser(0, 1).height = world.chain.height();
+  world.AddEndorser(1, 0).is_from_snapshot = true;
+  world.own.answers.Refuse(QueryRefusal::kShortHistory);
+  EXPECT_THAT(world.Endorse(), ::testing::UnorderedElementsAre("peer1.org1", "peer0.org2"));
+}
+
+TEST(GatewayRefusal, AQueryOverTheLimitGoesToNoFabricSiblingThatIsAhead) {
+  RefusalWorld world;
+  const OtherEndorser& sibling = world.AddEndorser(0, 1);
+  ++world.members.members.back().height;
+  world.own.answers.Refuse(QueryRefusal::kOverLimit);
+  world.ExpectFailure(StatusCode::kFailedPrecondition, "refused by own");
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({"Org1MSP"}))->code(), StatusCode::kFailedPrecondition);
+  EXPECT_THAT(sibling.answers.asked, IsEmpty());
+}
+
+TEST(GatewayRefusal, AFabricSiblingThatIsAheadEndorsesButDoesNotEvaluate) {
+  RefusalWorld world;
+  world.AddEndorser(0, 1);
+  ++world.members.members.back().height;
+  EXPECT_EQ(world.Evaluate(), "result of own");
+  EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
+  world.own.answers.status = 500;
+  EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1")) << "the chaincode's error may come from the older state";
+}
+
+TEST(GatewayRefusal, AFabricSiblingAnswersOnlyPublicCallsForAPeerThatIsBehind) {
+  RefusalWorld world;
+  world.chain.SetStanding(std::nullopt, /*is_serving=*/false);
   OtherEndorser& sibling = world.AddEndorser(0, 1);
   ++world.members.members.back().height;
   EXPECT_EQ(world.Evaluate(), "result of peer1.org1");
@@ -173,6 +222,41 @@ TEST(GatewayRefusal, OtherOrganisationsConfirmAPrivateAnswerForThePolicy) {
   world.AddEndorser(1, 0);
   world.UseCollection();
   EXPECT_THAT(world.Endorse(), ::testing::UnorderedElementsAre("own", "peer0.org2"));
+}
+
+TEST(GatewayRefusal, ANewLedgerAsksOnlyASiblingThatHasTheChainsFirstEnd) {
+  RefusalWorld world;
+  OtherEndorser& sibling = world.AddEndorser(0, 1);
+  sibling.height = world.members.members.back().height = world.chain.height() + 5;
+  world.chain.SetStanding(committer::FirstCatchUp{.end = world.chain.height() + 9}, /*is_serving=*/false);
+  world.own.answers.failure = {.code = StatusCode::kUnavailable, .message = "it has 2 of 11 blocks", .details = {}};
+  const auto refused = world.CallFor(std::chrono::seconds(5), "Evaluate", world.EndorseRequest());
+  EXPECT_EQ(refused->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(refused->end().value().message, "it has 2 of 11 blocks");
+  EXPECT_THAT(sibling.answers.asked, IsEmpty());
+  sibling.height = world.chain.height() + 9;
+  EXPECT_EQ(world.Evaluate(), "result of peer1.org1");
+}
+
+TEST(GatewayRefusal, ANewLedgerPassesAnEndorsementOnOnce) {
+  RefusalWorld world;
+  world.chain.SetStanding(committer::FirstCatchUp{.end = world.chain.height() + 9}, /*is_serving=*/false);
+  world.own.answers.failure = {.code = StatusCode::kUnavailable, .message = "it has 2 of 11 blocks", .details = {}};
+  world.ExpectFailure(StatusCode::kUnavailable, "it has 2 of 11 blocks");
+
+  FabricPeer& sibling = world.AddFabricPeer("sibling", world.chain.height() + 9);
+  world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+  base::Metadata headers;
+  sibling.answer = [&](std::unique_ptr<base::UnaryCall> call) {
+    headers = call->metadata();
+    call->Respond({.status = {}, .response = base::Bytes("endorsed")});
+  };
+  EXPECT_THAT(world.Ask("Endorse", world.EndorseRequest())->messages(), ElementsAre("endorsed"));
+  const ClientCall returned(world.connection->Open(methods::kEndorse, {.metadata = headers}),
+                            base::Bytes(world.EndorseRequest()), 1);
+  world.Settle();
+  EXPECT_EQ(returned.code(), StatusCode::kUnavailable);
+  EXPECT_THAT(sibling.asked, ElementsAre("Endorse"));
 }
 
 }  // namespace

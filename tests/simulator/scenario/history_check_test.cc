@@ -472,5 +472,17 @@ TEST(Disturbances, SmallFaultsExcuseNothing) {
   EXPECT_EQ(count("cut: peer0.org1, from: orderers"), 3U);
 }
 
+TEST_F(HistoryCheckTest, APeerThatLosesItsLedgerMustNotGoBackUnlessItCanLearnOfNoEnd) {
+  history_.is_strict = true;
+  history_.disturbances = {
+      {.effect = Disturbance::Effect::kEmpty, .period = {30s, 31s}, .machine = "a", .empties_ledger = true}};
+  Add(Method::kHeight, 32s, {}).height = 1;
+  EXPECT_EQ(Broken(), "");
+  Read(32s, " and ");
+  EXPECT_EQ(Broken(), "staleReads;");
+  history_.disturbances.push_back({.effect = Disturbance::Effect::kGone, .period = {29s, 40s}, .machine = "orderer"});
+  EXPECT_EQ(Broken(), "");
+}
+
 }  // namespace
 }  // namespace grapevine::scenario

@@ -42,11 +42,11 @@ TEST(HostFaults, AnIdlePeerIsUnreadyWhileAStoreFails) {
   EXPECT_TRUE(is_ready_after(30s));
 }
 
-TEST(HostFaults, ALostVolumeIsRefusedWithApplications) {
+TEST(HostFaults, ALostVolumeIsRefusedWithPrivateCalls) {
   const auto refused =
       ReadScenario("applications: {every: 1s}\nevents: [{at: 1s, lostVolume: 1, for: 1s}]", "test.yaml");
   ASSERT_FALSE(refused);
-  EXPECT_TRUE(refused.error().message.contains("cannot be checked with applications"));
+  EXPECT_TRUE(refused.error().message.contains("cannot be checked with private calls"));
 }
 
 }  // namespace

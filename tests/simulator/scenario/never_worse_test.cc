@@ -112,5 +112,31 @@ events: [{at: 5s, crashChaincode: org1, for: 5s}, {at: 20s, upgrade: mychannel, 
             "");
 }
 
+// The new ledger waits for the lost value, as the earlier one has.
+TEST(StrictApplications, APeerThatHasLostItsVolumeAnswersNothingFromThePast) {
+  EXPECT_EQ(StrictFailures(R"(
+organizations: {org1: {peers: 1, supply: orderers, core: {peer.gossip.pvtData.pullRetryThreshold: 8s}}}
+applications: {calls: [transfer, balance, height], every: 1s, for: 35s, slow: 0%, hasty: 0%}
+blocks: 0
+events: [{at: 1s, losePrivate: mychannel}, {at: 15s, lostVolume: org1, for: 1s}])"),
+            "");
+}
+
+TEST(StrictApplications, NoQueryFailsInAPartitionOfSeveralThresholds) {
+  const auto scenario = ReadScenario(R"(
+strict: true
+orderers: 1
+organizations:
+  org1: {peers: 1, core: {peer.gossip.pvtData.pullRetryThreshold: 20s}}
+  org2: {peers: 1, core: {peer.gossip.pvtData.pullRetryThreshold: 20s}}
+applications: {calls: [privateTransfer, privateList], every: 2s, for: 55s, slow: 0%, hasty: 0%}
+blocks: 0
+events: [{at: 2s, cut: org1, from: org2, for: 50s}])",
+                                     "test.yaml");
+  const Outcome outcome = scenario::Run(scenario.value(), 1);
+  EXPECT_TRUE(outcome.violations.empty());
+  for (const Remark& call : outcome.failed_calls) EXPECT_TRUE(call.text.starts_with("CommitStatus")) << call.text;
+}
+
 }  // namespace
 }  // namespace grapevine::scenario

@@ -27,9 +27,9 @@ struct QueryVerdict {
   using Epoch = std::tuple<std::string, std::uint64_t, bool>;
 
   Epoch epoch{};
-  std::set<std::uint64_t> heights{};  // No key lacked its value in these world states.
-  std::string lacking_key{};          // The last refusal was for the key with this hash.
-  std::uint64_t lacking_from = 0;     // The search that found it began at this block.
+  std::set<std::uint64_t> heights{};          // No key lacked its value in these world states.
+  std::string lacking_key{};                  // The last refusal was for the key with this hash.
+  std::uint64_t lacking_from = 0;             // The search that found it began at this block.
   std::shared_ptr<const LackingList> list{};  // It is null until a range has needed it.
 };
 

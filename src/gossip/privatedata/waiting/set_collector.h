@@ -26,8 +26,8 @@ class Rounds;
 // The peers that were asked in vain for the sets of each collection.
 using AskedPeers = std::map<privatestore::CollectionName, std::set<wire::PkiId>>;
 
-// Finds how many blocks the chain has now. `done` runs in a later event, unless the handle is destroyed. It gets nothing
-// if this peer is not current enough to tell new blocks from old ones.
+// Finds how many blocks the chain has now. `done` runs in a later event, unless the handle is destroyed. It gets
+// nothing if this peer is not current enough to tell new blocks from old ones.
 using AskChainEnd = std::function<base::Handle(std::function<void(std::optional<std::uint64_t> height)> done)>;
 
 // Each event goes into the table, and Act carries out what follows from it. One executor.

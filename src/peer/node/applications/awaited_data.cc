@@ -38,8 +38,9 @@ std::string DescribeAwaitedData(const privatedata::PrivateData& data, const comm
   if (!end) return text;
   text += fmt::format("; the wait ends in {} s", seconds_until(*end));
   if (const auto limit = data.FindProlongedLimit(); limit > end) {
-    text += fmt::format(", or in up to {} s if unreachable peers go on endorsing; see `grapevine privatedata accept-loss`",
-                        seconds_until(*limit));
+    text +=
+        fmt::format(", or in up to {} s if unreachable peers go on endorsing; see `grapevine privatedata accept-loss`",
+                    seconds_until(*limit));
   }
   return text;
 }

@@ -30,7 +30,7 @@ struct ServingFacts {
   bool awaits_private_data = false;   // The next block waits for its private data.
   bool fetches_private_data = false;  // A new ledger has not asked the reachable peers for all that is missing.
   bool knows_chaincodes = true;
-  std::string unknown_organizations{};  // those of which no peer is known
+  std::string unknown_organizations{};                      // those of which no peer is known
   std::optional<committer::FirstCatchUp> first_catch_up{};  // While this is set, the channel refuses reads.
 };
 

@@ -358,7 +358,8 @@ void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
   const History history = !has_whole_history_ && HasShortHistory(failures_) ? History::kWhole : History::kAny;
   auto pending = std::make_unique<EndorserQuestion>(
       context_, channel_, peer, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
-      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(), lag, history);
+      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(), lag,
+      history);
   asked_[endorser] = {.pending = std::move(pending), .lag = lag, .history = history};
 }
 

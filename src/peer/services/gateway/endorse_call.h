@@ -23,8 +23,8 @@ namespace grapevine::services {
 // what the transaction touches. The others are asked in parallel. If the client names organisations, one peer of each
 // endorses instead. Passes the call on if this peer does not run the chaincode and another gateway takes it.
 //
-// A sibling that is ahead endorses instead of this peer, whose result would not match. If that sibling runs Fabric, this
-// peer evaluates the proposal first, so that its refusal of a query still counts.
+// A sibling that is ahead endorses instead of this peer, whose result would not match. If that sibling runs Fabric,
+// this peer evaluates the proposal first, so that its refusal of a query still counts.
 //
 // All endorsers must have the same result, so one of them must have all that this peer has shown. The others are
 // asked at once. One that may lag and has another result is asked again when it has caught up. After any other
@@ -44,7 +44,7 @@ class EndorseCall final : public GatewayTask {
   using History = PeerQuestion::History;
   struct Question {
     std::unique_ptr<EndorserQuestion> pending;
-    Lag lag = Lag::kRefuse;                  // Only kRefuse ensures that the answer is current.
+    Lag lag = Lag::kRefuse;  // Only kRefuse ensures that the answer is current.
     History history = History::kAny;
     std::optional<EndorserAnswer> answer{};  // It waits here for a current answer to be compared with.
   };
@@ -100,7 +100,7 @@ class EndorseCall final : public GatewayTask {
   bool has_current_result_ = false;              // An endorser has had all that this peer had shown.
   bool has_mismatch_ = false;                    // An endorser that is not behind has had another result.
   bool is_within_limit_ = false;                 // A Grapevine peer has endorsed, so no query was cut.
-  bool has_whole_history_ = false;  // A peer has endorsed that can have ended no history early.
+  bool has_whole_history_ = false;               // A peer has endorsed that can have ended no history early.
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began
   std::shared_ptr<const ChannelPeers> members_;
   std::vector<RankedPeer> endorsers_;    // by index, as the plan has them

@@ -10,7 +10,8 @@ namespace grapevine::services {
 
 EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
                                    const base::Bytes& signed_proposal, Need need, Done done,
-                                   std::weak_ptr<endorsement::AdmittedCall> call, PeerQuestion::Lag lag, PeerQuestion::History history)
+                                   std::weak_ptr<endorsement::AdmittedCall> call, PeerQuestion::Lag lag,
+                                   PeerQuestion::History history)
     : is_own_(endorser.is_self), done_(std::move(done)), call_(std::move(call)) {
   if (is_own_) {  // its chaincodes have only their own limits, as in Fabric's gateways
     const auto ask = [this, &context, signed_proposal, need] {

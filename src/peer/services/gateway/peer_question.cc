@@ -109,9 +109,10 @@ void PeerQuestion::TakeChainInfo(const PeerConnections::Answer& answer) {
   if (!answer) return End(answer);
   const EndorserAnswer info = Understand(answer, /*is_own=*/false);
   if (!info.status.ok()) {
-    return End(base::Fail(base::ErrorCode::kUnavailable,
-                          "it is not asked, because it does not tell by qscc/GetChainInfo whether it has all blocks: {}",
-                          info.status.message));
+    return End(
+        base::Fail(base::ErrorCode::kUnavailable,
+                   "it is not asked, because it does not tell by qscc/GetChainInfo whether it has all blocks: {}",
+                   info.status.message));
   }
   if (!ReadChainInfo(info.response).is_from_snapshot) return Ask();
   End(base::Fail(base::ErrorCode::kUnavailable, "it is not asked, because it has joined from a snapshot too"));

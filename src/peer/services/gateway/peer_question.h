@@ -26,7 +26,8 @@ class PeerQuestion {
   // Says which blocks the peer must have kept.
   enum class History : std::uint8_t {
     kAny,
-    kWhole,  // A Fabric peer must first say that it has all blocks. Grapevine's peers refuse a short history themselves.
+    kWhole,  // A Fabric peer must first say that it has all blocks. Grapevine's peers refuse a short history
+             // themselves.
   };
 
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise.

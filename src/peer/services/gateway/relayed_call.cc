@@ -161,7 +161,8 @@ bool RelayedCall::IsBestHere() const {
   // Heights decide only within the organisation, because other organisations hold other private data.
   const RankedPeer& best = peers_.back();
   // A Fabric peer would answer a query that this one refuses, and nothing in its answer shows that rows are missing.
-  if (!IsGrapevine(*best.member) && channel_->is_current()) return true;
+  if (!IsGrapevine(*best.member) && channel_->is_current() && !endorsement::IsSystemChaincode(request_.chaincode))
+    return true;
   return IsAnsweredHereOnly(request_.chaincode) || !IsOwn(best) || !RunsChaincode(best, request_.chaincode) ||
          !KnowsMore(best, channel_->view.height());
 }
@@ -233,7 +234,8 @@ void RelayedCall::AskEndorser(const Member& endorser) {
   endorser_ = std::make_unique<EndorserQuestion>(
       context_, *channel_, endorser, request_.signed_proposal, EndorserQuestion::Need::kResponse,
       [this, &endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); }, call_.admitted(),
-      PeerQuestion::Lag::kRefuse, HasShortHistory(failures_) ? PeerQuestion::History::kWhole : PeerQuestion::History::kAny);
+      PeerQuestion::Lag::kRefuse,
+      HasShortHistory(failures_) ? PeerQuestion::History::kWhole : PeerQuestion::History::kAny);
 }
 
 void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {
