@@ -342,7 +342,8 @@ constexpr ConfigKey kKeys[] = {
     // Private data.
     {"peer.gossip.pvtData.pullRetryThreshold", kWhenAbsent, "private data",
      &At<&C::private_data, &P::pull_retry_threshold>,
-     "applications see a block without its private data after this time; 0: after one round of asking"},
+     "applications see a block without its private data after this time, or up to ten times it in a partition; 0: "
+     "after one round of asking"},
     {"peer.gossip.pvtData.transientstoreMaxBlockRetention", kUnlessPositive, "private data",
      &At<&C::private_data, &P::transient_store_blocks>,
      "blocks after which transient data is purged; 1000 in Fabric 2.4 and 2.5"},
