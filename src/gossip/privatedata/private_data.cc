@@ -12,9 +12,11 @@ void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string
   companion_.emplace(
       environment_, parts.crypto, parts.index,
       [this, chain = parts.chain] { return writer_.is_confirmed() ? chain() : nullptr; }, channel);
+  // A longer wait only keeps queries from being refused, and with this setting none is.
+  const AskChainEnd ask_chain_end = config_.incomplete_queries == "answer" ? nullptr : parts.ask_chain_end;
   collector_.emplace(environment_,
                      SetCollector::Parts{parts.gossip, parts.index, writer_, parts.chain, patience,
-                                         [this] { changes_.Tell(); }, readers_, parts.ask_chain_end},
+                                         [this] { changes_.Tell(); }, readers_, ask_chain_end},
                      channel, config_, limits);
 }
 

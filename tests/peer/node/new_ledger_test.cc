@@ -71,6 +71,7 @@ TEST(NewLedger, HeightsBlocksAndPackagesAreToldButNotThatATransactionIsAbsent) {
   EXPECT_EQ(status_of("qscc", {"GetBlockByNumber", kChannel, "3"}), "200");
   EXPECT_EQ(status_of("_lifecycle", {"QueryInstalledChaincodes", ""}), "200");
   EXPECT_EQ(status_of("qscc", {"GetTransactionByID", kChannel, "later"}), "UNAVAILABLE");
+  EXPECT_EQ(status_of("cscc", {"GetChannelConfig", kChannel}), "waits");
   node.AddBlocks(2);
   EXPECT_EQ(status_of("qscc", {"GetTransactionByID", kChannel, "later"}), "500");
 }
@@ -110,6 +111,18 @@ TEST(NewLedger, ALedgerThatHasServedAnswersWhileItIsBehind) {
   EXPECT_EQ(node.Ask({"read:key"}), "old");
   node.RunFor(5s);
   EXPECT_EQ(node.Ask({"read:key"}), "old");
+}
+
+TEST(NewLedger, WithoutAnEndItStillNeedsTheBlocksThatItHasStored) {
+  NewLedgerNode node("1", /*has_orderer=*/false);
+  const auto push = node.Order({{.key = "key", .value = "new"}});
+  node.RunFor(1s);
+  node.Rejoin();
+  node.RunFor(11s);
+  const auto call = node.Begin({"read:key"});
+  EXPECT_EQ(node.ResultOf(call), "waits");
+  node.Push(push);
+  EXPECT_EQ(node.ResultOf(call), "new");
 }
 
 }  // namespace

@@ -272,5 +272,16 @@ TEST_F(ServingRuleTest, TheFirstEndIsTheOrderersFirstAnswerOrElseThatOfMostPeers
   EXPECT_TRUE(heights_.is_first_end_certain());
 }
 
+TEST_F(ServingRuleTest, TwoPeersCorrectAFirstEndThatALaggingOrdererHasTold) {
+  Reach(10);
+  After(2s);
+  ASSERT_EQ(heights_.first_end(), 100U);
+  peers_.second_greatest = peers_.most_established = 165;
+  After(1s);
+  peers_.second_greatest = peers_.most_established = 170;
+  After(1s);
+  EXPECT_EQ(heights_.first_end(), 165U);
+}
+
 }  // namespace
 }  // namespace grapevine::node

@@ -235,7 +235,12 @@ TEST(GatewayRefusal, ANewLedgerAsksOnlyASiblingThatHasTheChainsFirstEnd) {
   EXPECT_EQ(refused->end().value().message, "it has 2 of 11 blocks");
   EXPECT_THAT(sibling.answers.asked, IsEmpty());
   sibling.height = world.chain.height() + 9;
-  EXPECT_EQ(world.Evaluate(), "result of peer1.org1");
+  world.chain.SetStanding(committer::FirstCatchUp(), /*is_serving=*/false);
+  const auto early = world.CallFor(std::chrono::seconds(1), "Evaluate", world.EndorseRequest());
+  EXPECT_THAT(sibling.answers.asked, IsEmpty()) << "the end is not known yet";
+  world.chain.SetStanding(committer::FirstCatchUp{.end = world.chain.height() + 9}, /*is_serving=*/false);
+  world.Settle();
+  EXPECT_EQ(early->code(), StatusCode::kOk);
 }
 
 TEST(GatewayRefusal, ANewLedgerPassesAnEndorsementOnOnce) {
@@ -257,6 +262,8 @@ TEST(GatewayRefusal, ANewLedgerPassesAnEndorsementOnOnce) {
   world.Settle();
   EXPECT_EQ(returned.code(), StatusCode::kUnavailable);
   EXPECT_THAT(sibling.asked, ElementsAre("Endorse"));
+  sibling.host.Crash(simulation::CrashKind::kProcess);
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kUnavailable);
 }
 
 }  // namespace

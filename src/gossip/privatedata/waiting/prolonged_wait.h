@@ -4,6 +4,7 @@
 // so its data will come when the partition ends. Showing the blocks before that would only make queries fail.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -24,7 +25,7 @@ class ProlongedWait {
   // A peer gets this long to find the holders before they count as unreachable.
   static constexpr base::Duration kSearchTime = std::chrono::seconds(3);
 
-  explicit ProlongedWait(base::Duration threshold) : threshold_(threshold) {}
+  explicit ProlongedWait(base::Duration threshold) : threshold_(std::min(threshold, kLongestThreshold)) {}
 
   // Sets when the oldest waiting block has begun to wait, or that no block waits.
   void SetOldest(std::optional<base::SteadyTime> began, base::SteadyTime now);
@@ -46,6 +47,9 @@ class ProlongedWait {
   bool IsProlongedBy(const privatestore::CollectionName& collection, base::SteadyTime now) const;
 
  private:
+  // Operators write "for ever" as a century, and ten of those would overflow.
+  static constexpr base::Duration kLongestThreshold = std::chrono::years(1);
+
   base::Duration threshold_;
   std::optional<base::SteadyTime> began_;
   // Blocks have no time of their ordering, and a peer that catches up gets old ones late. So it asks for the chain's

@@ -80,9 +80,18 @@ void ChainHeights::UpdateEnd(std::uint64_t stored, const PeerHeights& peers) {
   const bool is_told_by_orderers = orderers_ > 0 && (is_level || executor_.Now() - answered_ <= kAnswerLifetime);
   const bool is_told_by_peers = relies_on_peers && (stored >= peers.greatest || failures_ >= kFailuresBeforeMajority);
   has_stored_end_ = (is_told_by_orderers || is_told_by_peers) && stored >= end_;
-  if (end_ > 0) first_end_ = is_first_end_certain_ ? std::min(first_end_, end_) : end_;
-  is_first_end_certain_ = orderers_ > 0 || has_stored_end_;
+  UpdateFirstEnd(stored, peers);
   if (!has_stored_end_ && stored >= orderers_) AskIfDue(stored);
+}
+
+// An orderer usually answers before gossip does, so the first heights of two peers may still show that it is behind.
+void ChainHeights::UpdateFirstEnd(std::uint64_t stored, const PeerHeights& peers) {
+  const bool has_two_peers = std::min(peers.most_established, peers.second_greatest) > 0;
+  const bool may_rise = !is_first_end_certain_ || (has_two_peers && !has_heard_two_peers_);
+  const std::uint64_t known = std::max(end_, stored);
+  if (end_ > 0) first_end_ = may_rise ? known : std::min(first_end_, known);
+  has_heard_two_peers_ = has_heard_two_peers_ || has_two_peers;
+  is_first_end_certain_ = orderers_ > 0 || has_stored_end_;
 }
 
 // A sibling's claim needs a second witness. While no orderer answers, it counts alone if there is no other peer.

@@ -56,8 +56,8 @@ class ChainHeights {
   bool is_left_behind() const;
   // Returns the chain's height by the orderers, or else by established peers. It is 0 while neither has answered.
   std::uint64_t end() const { return end_; }
-  // Returns end() as it was when it was first certain, unless that has turned out to be too high. Before that, it is
-  // the last end() that peers have told, or 0.
+  // Returns the chain's height as the orderers and the peers have first told it, which later blocks do not raise. While
+  // it is not certain, it is the last end() that peers have told, or 0.
   std::uint64_t first_end() const { return first_end_; }
   bool is_first_end_certain() const { return is_first_end_certain_; }
   // Returns whether this peer has stored a recent end(), which then no longer changes.
@@ -82,6 +82,7 @@ class ChainHeights {
   };
 
   void UpdateEnd(std::uint64_t stored, const PeerHeights& peers);
+  void UpdateFirstEnd(std::uint64_t stored, const PeerHeights& peers);
   void UpdateSibling(std::uint64_t stored, std::uint64_t validated, const PeerHeights& peers);
   void AskIfDue(std::uint64_t stored);
 
@@ -91,6 +92,7 @@ class ChainHeights {
   bool has_stored_end_ = false;
   std::uint64_t first_end_ = 0;
   bool is_first_end_certain_ = false;
+  bool has_heard_two_peers_ = false;
   std::uint64_t orderers_ = 0;
   base::SteadyTime answered_{};
   std::uint64_t round_end_ = 0;  // The current round of catching up ends at this height.

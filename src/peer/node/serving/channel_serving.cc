@@ -118,13 +118,15 @@ std::optional<committer::FirstCatchUp> ChannelServing::UpdateFirstCatchUp() {
     const PeerHeights peers = FindPeerHeights(context_.parts.gossip, context_.setup.name);
     UpdateHeights(peers);
     // Without orderers, the peers that gossip knows get the time to tell their heights. If none does, the channel
-    // answers until it learns of an end.
+    // answers once it shows the blocks that it had at its start, and until it learns of an end.
     const ListingConfig& listing = context_.config.listing;
     const bool has_heard_all = peers.has_all_siblings || context_.parts.gossip.Peers().empty();
     const base::Duration patience = has_heard_all ? listing.settling_compared : listing.settling;
     if (heights_.first_end() == 0 && !heights_.failure().empty() &&
-        context_.environment.executor.Now() - started_ >= patience)
-      return std::nullopt;
+        context_.environment.executor.Now() - started_ >= patience) {
+      if (committer_->shown().height >= height_at_start_) return std::nullopt;
+      return committer::FirstCatchUp{.end = height_at_start_};
+    }
   }
   has_reached_first_end_ = heights_.is_first_end_certain() && committer_->shown().height >= heights_.first_end();
   if (has_reached_first_end_) return std::nullopt;

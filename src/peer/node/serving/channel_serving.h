@@ -59,6 +59,7 @@ class ChannelServing {
   ChannelContext context_;
   std::function<void()> learnt_;
   const base::SteadyTime started_ = context_.environment.executor.Now();
+  const std::uint64_t height_at_start_ = context_.setup.ledger.height();
   bool has_just_joined_ = false;
   bool has_reached_first_end_ = false;
   committer::Committer* committer_ = nullptr;

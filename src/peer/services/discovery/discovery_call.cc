@@ -231,8 +231,9 @@ void DiscoveryCall::AnswerAboutPeer(const discovery::Query& query) {
 
 // Endorsement policies, the members of collections and the described configuration come from the world state.
 void DiscoveryCall::AnswerWhenCurrent(const discovery::Query& query, DiscoveryChannel& channel) {
+  const bool may_have_old_config = !channel.view.is_config_validated() || channel.view.first_catch_up();
   const bool needs_current = query.has_cc_query() || !query.peer_query().filter().chaincodes().empty() ||
-                             (query.has_config_query() && !channel.view.is_config_validated());
+                             (query.has_config_query() && may_have_old_config);
   if (!needs_current) return AnswerAboutChannel(query, channel);
   const auto answer = [this, &query, &channel](const Result<void>& reached) {
     reached ? AnswerAboutChannel(query, channel) : Refuse(StatusCode::kUnavailable, reached.error().message);

@@ -76,8 +76,8 @@ bool MayPassOn(const RankedPeer& sibling, const ChannelPeers& peers, const Propo
 }
 
 bool StandsIn(const RankedPeer& sibling, const GatewayChannel& channel, GatewayCall& call) {
-  if (!channel.view.first_catch_up() || !sibling.has_chaincode || !KnowsMore(sibling, channel.view.height()))
-    return false;
+  const auto& catch_up = channel.view.first_catch_up();
+  if (!catch_up || catch_up->end == 0 || !sibling.has_chaincode || !KnowsMore(sibling, catch_up->end - 1)) return false;
   const auto is_passed_on = [](const auto& header) { return header.first == kPassedOnHeader; };
   return sibling.takes_calls || std::ranges::none_of(call.stream().metadata(), is_passed_on);
 }

@@ -18,6 +18,7 @@ namespace {
 constexpr std::uint64_t kMaxSearchedBlocks = 8;
 // An overdue peer gets so long to say that it has caught up, if the call would otherwise fail.
 constexpr base::Duration kOverduePeerWait = std::chrono::milliseconds(150);
+constexpr base::Duration kFirstEndInterval = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -58,6 +59,11 @@ void PeerQuestion::FindNewestCommit(std::uint64_t height, std::uint64_t lowest) 
 }
 
 void PeerQuestion::LetCatchUp() {
+  // A new ledger learns within seconds which height the answer must have, or that no node tells it.
+  if (const auto& catch_up = channel_.view.first_catch_up(); catch_up && catch_up->end == 0) {
+    pending_ = context_.environment.executor.After(kFirstEndInterval, [this] { LetCatchUp(); });
+    return;
+  }
   needed_height_ = channel_.needed_height();
   if (known_height_ >= needed_height_) return Ask();
   ProbeHeight(context_, channel_, address_);

@@ -336,6 +336,7 @@ void RelayedCall::GiveUp() {
   StatusCode code = nobody ? method_.no_peers : method_.all_failed;
   // A peer, not its chaincode, has failed.
   if (!nobody && failures_.back().status.code == StatusCode::kAborted) code = StatusCode::kAborted;
+  if (method_.has_proposal && channel_->view.first_catch_up()) code = StatusCode::kUnavailable;  // A retry will help.
   const std::string text = fmt::format(fmt::runtime(nobody ? method_.no_peers_text : method_.all_failed_text),
                                        request_.chaincode, request_.channel, context_.identity.msp->id());
   call_.Finish({.status = WithDetails(code, text, failures_), .response = {}});

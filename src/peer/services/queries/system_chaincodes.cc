@@ -258,8 +258,8 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
                                        : denied + fmt::format("Failed to get policy manager for channel [{}]", name));
   }
   if (query == nullptr) return Refuse(std::move(done), fmt::format("{}[Unmapped policy for {}]", denied, resource));
-  // Validated blocks never change, so qscc answers at any height. cscc waits for a stored configuration block.
-  const bool needs_current = !is_qscc && !channel->is_config_validated();
+  // Validated blocks never change, so qscc answers at any height. cscc waits for the newest configuration.
+  const bool needs_current = !is_qscc && (!channel->is_config_validated() || channel->first_catch_up());
   // A new ledger may lack a block or a transaction that this peer has reported before.
   const std::string too_early = channel->first_catch_up() ? channel->NotCurrent().message : "";
   return Reading::Start(
