@@ -1,6 +1,5 @@
 #include "committer/snapshot_state_writer.h"
 
-#include "base/base64.h"
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
 #include "wire/field_writer.h"
@@ -11,23 +10,16 @@ using base::ByteView;
 using base::Result;
 
 Result<void> StatePairWriter::Add(ByteView name_space, ByteView key, const state::StoredValue& value) {
-  if (rows_.empty() || rows_.back().first != name_space) {
-    GRAPEVINE_TRY(WriteHeld());
-    rows_.emplace_back(name_space, 0);
-  }
+  if (rows_.empty() || rows_.back().first != name_space) rows_.emplace_back(name_space, 0);
   ++rows_.back().second;
   std::string version;
   ledger::AppendOrderPreserving(version, value.version.block);
   ledger::AppendOrderPreserving(version, value.version.transaction);
-  std::string record =
-      wire::FieldWriter().Bytes(1, key).Bytes(2, value.value).Bytes(3, value.metadata).Bytes(4, version).Take();
-  if (!as_text_) return pair_.Add(record);
-  held_.emplace(base::EncodeBase64(key), std::move(record));
-  return {};
+  return pair_.Add(
+      wire::FieldWriter().Bytes(1, key).Bytes(2, value.value).Bytes(3, value.metadata).Bytes(4, version).Take());
 }
 
 Result<void> StatePairWriter::Finish(std::map<std::string, std::string>& hashes) {
-  GRAPEVINE_TRY(WriteHeld());
   std::string metadata;
   ledger::AppendVarint(metadata, rows_.size());
   for (const auto& [name_space, count] : rows_) {
@@ -36,14 +28,6 @@ Result<void> StatePairWriter::Finish(std::map<std::string, std::string>& hashes)
     ledger::AppendVarint(metadata, count);
   }
   return pair_.Finish(metadata, hashes);
-}
-
-Result<void> StatePairWriter::WriteHeld() {
-  for (const auto& [text, record] : held_) {
-    GRAPEVINE_TRY(pair_.Add(record));
-  }
-  held_.clear();
-  return {};
 }
 
 }  // namespace grapevine::committer

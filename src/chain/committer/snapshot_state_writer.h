@@ -15,20 +15,15 @@ namespace grapevine::committer {
 // Takes the values namespace by namespace. One thread; all calls block on the disk.
 class StatePairWriter {
  public:
-  // `as_text`: keys are written in the order of their base64 text, for which those of a namespace are held in memory.
-  StatePairWriter(base::FileSystem& files, const std::string& folder, const std::string& name, bool as_text)
-      : pair_(files, folder, name), as_text_(as_text) {}
+  StatePairWriter(base::FileSystem& files, const std::string& folder, const std::string& name)
+      : pair_(files, folder, name) {}
 
   base::Result<void> Add(base::ByteView name_space, base::ByteView key, const state::StoredValue& value);
   // Adds the hashes of both files by name.
   base::Result<void> Finish(std::map<std::string, std::string>& hashes);
 
  private:
-  base::Result<void> WriteHeld();
-
   SnapshotPairWriter pair_;
-  bool as_text_;
-  std::map<std::string, std::string> held_;
   std::vector<std::pair<std::string, std::uint64_t>> rows_;  // each namespace, and the number of its keys
 };
 

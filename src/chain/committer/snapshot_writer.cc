@@ -9,6 +9,7 @@
 #include "committer/collection_history.h"
 #include "committer/snapshot_files.h"
 #include "committer/snapshot_state_writer.h"
+#include "committer/text_order.h"
 #include "ledger/block.h"
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
@@ -79,26 +80,45 @@ class SnapshotWriter {
   SnapshotWriter(base::FileSystem& files, const std::string& folder, const std::stop_token& stop)
       : files_(files), folder_(folder), stop_(stop) {}
 
+  // With CouchDB's rules, `store` must not change meanwhile.
   Result<state::Savepoint> WriteState(const state::StateStore& store, state::StateDatabase database,
                                       std::map<std::string, std::string>& hashes) {
-    StatePairWriter public_state(files_, folder_, kPublicStatePair, /*as_text=*/false);
-    // Keys are text in CouchDB, and hashes are not.
-    StatePairWriter hashed_state(files_, folder_, kHashedStatePair, database == state::StateDatabase::kCouchDb);
+    StatePairWriter public_state(files_, folder_, kPublicStatePair);
+    StatePairWriter hashed_state(files_, folder_, kHashedStatePair);
+    std::vector<std::string> unwritten;  // These namespaces of hashes are text in CouchDB, and so have another order.
     Result<void> written;
     auto savepoint = store.ScanAll([&](ByteView name_space, ByteView key, const state::StoredValue& value) {
       const bool is_hashed = name_space.find(kHashedMark) != ByteView::npos;
-      if (is_hashed || database != state::StateDatabase::kCouchDb) {
+      if (database != state::StateDatabase::kCouchDb) {
         return GoesOn(written, (is_hashed ? hashed_state : public_state).Add(name_space, key, value));
+      }
+      if (is_hashed) {
+        if (unwritten.empty() || unwritten.back() != name_space) unwritten.emplace_back(name_space);
+        return GoesOn(written, {});
       }
       // A Fabric peer takes the values from CouchDB, which keeps what JSON says and not its bytes.
       const state::StoredValue rebuilt{
           .version = value.version, .value = query::Rewrite(value.value), .metadata = value.metadata};
       return GoesOn(written, public_state.Add(name_space, key, rebuilt));
     });
-    if (written) written = public_state.Finish(hashes);
-    if (written) written = hashed_state.Finish(hashes);
-    if (!written) return std::unexpected(written.error());
+    GRAPEVINE_TRY(written);
+    if (!savepoint) return savepoint;
+    for (const std::string& name_space : unwritten) {
+      GRAPEVINE_TRY(ScanInTextOrder(store, name_space, [&](ByteView key, const state::StoredValue& value) {
+        GoesOn(written, hashed_state.Add(name_space, key, value));
+        return written;
+      }));
+    }
+    GRAPEVINE_TRY(public_state.Finish(hashes));
+    GRAPEVINE_TRY(hashed_state.Finish(hashes));
     return savepoint;
+  }
+
+  Result<state::Savepoint> WriteState(const ValidatedBlocks& blocks, state::StateDatabase database,
+                                      std::map<std::string, std::string>& hashes) {
+    if (database != state::StateDatabase::kCouchDb) return WriteState(*blocks.state(), database, hashes);
+    GRAPEVINE_ASSIGN(const auto& moment, blocks.AtOneMoment());
+    return WriteState(*moment.state(), database, hashes);
   }
 
   Result<void> WriteIds(const ValidatedBlocks& blocks, std::map<std::string, std::string>& hashes) {
@@ -200,7 +220,7 @@ Result<SnapshotInfo> WriteSnapshot(base::FileSystem& files, const std::string& f
   SnapshotInfo info;
   info.channel = channel;
   info.database = database;
-  GRAPEVINE_ASSIGN(auto&& savepoint, writer.WriteState(*blocks.state(), database, info.files));
+  GRAPEVINE_ASSIGN(auto&& savepoint, writer.WriteState(blocks, database, info.files));
   info.last_block = savepoint.block;
   info.last_block_hash = std::move(savepoint.block_hash);
   info.commit_hash = std::move(savepoint.commit_hash);

@@ -67,7 +67,7 @@ struct SnapshotRewriter {
 
   Result<void> RewritePublicState(const std::string& configuration, const OwnSetup& own,
                                   AdoptedLifecycle& lifecycle) const {
-    committer::StatePairWriter writer(*copy.files, copy.folder, committer::kPublicStatePair, /*as_text=*/false);
+    committer::StatePairWriter writer(*copy.files, copy.folder, committer::kPublicStatePair);
     const auto add = [&](const std::string& name_space, ByteView key, state::StoredValue value) {
       if (name_space.empty() && key == state::kConfigurationKey)
         value = {.version = {info.last_block, 0}, .value = configuration, .metadata = {}};
@@ -82,7 +82,7 @@ struct SnapshotRewriter {
   }
 
   Result<void> RewriteHashedState(const OwnSetup& own, const AdoptedLifecycle& lifecycle) const {
-    committer::StatePairWriter writer(*copy.files, copy.folder, committer::kHashedStatePair, /*as_text=*/false);
+    committer::StatePairWriter writer(*copy.files, copy.folder, committer::kHashedStatePair);
     const std::string of_lifecycle = state::HashedNamespace(validation::kLifecycleNamespace, "");
     const auto add = [&](const std::string& name_space, ByteView key, const state::StoredValue& value) {
       return name_space.starts_with(of_lifecycle) ? Result<void>() : writer.Add(name_space, key, value);
