@@ -8,6 +8,7 @@
 #include "channel/mixed_push.h"
 #include "channel/refusal.h"
 #include "channel/site_relay.h"
+#include "channel/window_memory.h"
 #include "msp/block.h"
 #include "spreading/select_peers.h"
 #include "wire/message.h"
@@ -26,7 +27,8 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
                                                   "Messages, or parts of them, that a channel ignored",
                                                   {{"type", kPushed}, {"reason", "duplicate"}})),
       log_limit_(environment_.executor, 5, std::chrono::minutes(1)),
-      window_(config.block_window, config.max_uncommitted_blocks, config.pull.pull_interval * 100),
+      window_(config.block_window, config.max_uncommitted_blocks, config.pull.pull_interval * 100,
+              parts.windows == nullptr ? nullptr : &parts.windows->bytes),
       verified_(parts.crypto, channel, window_, config_.max_uncommitted_blocks, std::move(on_block)),
       sink_(sink == nullptr ? &verified_ : sink),
       candidates_(config),
@@ -43,6 +45,7 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
   if (config_.announces_blocks) {
     mixed_ = std::make_shared<MixedPush>(environment_, parts, state_infos, window_, channel);
   }
+  if (parts.windows != nullptr) full_windows_ = parts.windows->exceeded.Add([this] { DropUnneededBlocks(); });
   transfers_->SetBusy([weak = std::weak_ptr(relay_)](const wire::PkiId& peer) {
     const auto relay = weak.lock();
     return relay != nullptr && relay->IsBusy(peer);
@@ -172,6 +175,7 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const sp
 void BlockExchange::SetLedgerHeight(std::uint64_t height) {
   if (height > window_.height()) transfers_->Advanced();
   window_.SetHeight(height);
+  DropUnneededBlocks();
   beyond_sink_limit_.erase(beyond_sink_limit_.begin(),
                            beyond_sink_limit_.lower_bound(std::max(height, window_.begin())));
   while (!beyond_sink_limit_.empty() && *beyond_sink_limit_.begin() < sink_->limit())
@@ -183,6 +187,7 @@ void BlockExchange::PeerHeight(const wire::PkiId& peer, std::uint64_t height) {
   if (left_) return;
   repair_.HeightHint(peer, height);
   if (parts_.comm.DropQueuedBlocks(peer, channel_, height) > 0) announcer_->PausePushes(peer);
+  DropUnneededBlocks();
 }
 
 // ---- Verification
@@ -246,6 +251,21 @@ void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
   if (relay_) relay_->Held(number);
   has_new_blocks_ = true;
   ArmExpiry();
+  if (AreWindowsTooLarge()) parts_.windows->exceeded.Tell();
+}
+
+bool BlockExchange::AreWindowsTooLarge() const {
+  return parts_.windows != nullptr && parts_.windows->bytes > config_.max_window_bytes;
+}
+
+// A block that a peer lacks stays, because a Fabric peer without state transfer could get it nowhere else.
+void BlockExchange::DropUnneededBlocks() {
+  while (AreWindowsTooLarge()) {
+    const std::uint64_t oldest = window_.first_held();
+    if (oldest >= window_.height() || DoesAnyPeerLack(oldest)) return;
+    window_.Discard(oldest);
+    if (announcer_) announcer_->WindowChanged();
+  }
 }
 
 // Returns whether an arriving message may contain the first missing block, or is ahead of it in the sender's queue.

@@ -119,6 +119,8 @@ class BlockExchange final : public spreading::PullItems {
   void Hold(std::uint64_t number, const HeldBlock& block);
   HeldBlock Pack(std::uint64_t number, const msp::Block& block) const;
   bool DoesAnyPeerLack(std::uint64_t number) const;
+  bool AreWindowsTooLarge() const;
+  void DropUnneededBlocks();
   bool IsAwaited(const comm::Arrival& arrival) const;
   void Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from);
   void ArmExpiry();
@@ -148,6 +150,7 @@ class BlockExchange final : public spreading::PullItems {
   // height has come close enough.
   std::set<std::uint64_t> beyond_sink_limit_;
   std::map<std::uint64_t, base::Handle> offered_again_;
+  base::Handle full_windows_;
   base::Handle expiry_;
   bool expiry_armed_ = false;
   base::Lifetime lifetime_;

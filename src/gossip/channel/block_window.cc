@@ -9,7 +9,13 @@
 namespace grapevine::channel {
 
 void BlockWindow::Add(std::uint64_t number, HeldBlock block, base::SteadyTime now) {
-  blocks_.emplace(number, Entry{std::move(block), now});
+  base::Handle counted;
+  if (shared_bytes_ != nullptr) {
+    const std::size_t bytes = block.block.size() + block.envelope.encoded().size();
+    *shared_bytes_ += bytes;
+    counted = base::Handle([shared = shared_bytes_, bytes] { *shared -= bytes; });
+  }
+  blocks_.emplace(number, Entry{std::move(block), now, std::move(counted)});
   DropBelow();
   Advance();
 }

@@ -1,12 +1,14 @@
 // The newest verified blocks of a channel. Internal to the library.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <vector>
 
 #include "base/executor.h"
+#include "base/handle.h"
 #include "wire/envelope.h"
 
 namespace grapevine::channel {
@@ -23,8 +25,10 @@ struct HeldBlock {
 // reaches down to its height, so that a burst that arrives out of order loses nothing. A pure data structure.
 class BlockWindow {
  public:
-  BlockWindow(std::uint64_t window, std::uint64_t max_uncommitted, base::Duration time_to_live)
-      : window_(window), max_uncommitted_(max_uncommitted), time_to_live_(time_to_live) {}
+  // The sizes of the held blocks are counted in `*shared_bytes`, which is borrowed and may be null.
+  BlockWindow(std::uint64_t window, std::uint64_t max_uncommitted, base::Duration time_to_live,
+              std::size_t* shared_bytes = nullptr)
+      : window_(window), max_uncommitted_(max_uncommitted), time_to_live_(time_to_live), shared_bytes_(shared_bytes) {}
 
   // Whether the block is neither below the ledger's height, nor below the window, nor held already.
   bool WouldAccept(std::uint64_t number) const { return number >= height_ && Fits(number); }
@@ -49,6 +53,8 @@ class BlockWindow {
   void Discard(std::uint64_t number);
   // Drops what has been held for the time to live.
   void Expire(base::SteadyTime now);
+  // Returns the lowest number that is held; UINT64_MAX if there is none.
+  std::uint64_t first_held() const { return blocks_.empty() ? UINT64_MAX : blocks_.begin()->first; }
   // When Expire has something to do; nothing while it is empty.
   std::optional<base::SteadyTime> NextExpiry() const;
 
@@ -72,6 +78,7 @@ class BlockWindow {
   struct Entry {
     HeldBlock block;
     base::SteadyTime added;
+    base::Handle counted;  // It takes the size off the shared count.
   };
   void Advance();
   void DropBelow();
@@ -79,6 +86,7 @@ class BlockWindow {
   std::uint64_t window_;
   std::uint64_t max_uncommitted_;
   base::Duration time_to_live_;
+  std::size_t* shared_bytes_;
   std::uint64_t height_ = 0;
   std::uint64_t next_ = 0;
   std::map<std::uint64_t, Entry> blocks_;

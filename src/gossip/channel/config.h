@@ -24,6 +24,8 @@ struct ChannelConfig {
   // The blocks that a ledger lacks are kept beyond the window while it is at most this far behind the newest block;
   // blocks further above its height are not delivered before it comes near.
   std::uint64_t max_uncommitted_blocks = 100;
+  // While the windows of all channels hold more, each drops the blocks that no alive peer of the organisation lacks.
+  std::size_t max_window_bytes = std::size_t{64} << 20;
   spreading::PullConfig pull;  // block pull; its interval x 100 is the time to live of stored blocks
   base::Duration leader_alive_threshold = base::kDefaultLeaderAliveThreshold;  // x 10 = leadership messages kept
 

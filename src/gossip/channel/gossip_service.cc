@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "channel/former_channels.h"
+#include "channel/window_memory.h"
 #include "comm/ack_summary.h"
 #include "spreading/select_peers.h"
 #include "wire/tag.h"
@@ -97,6 +98,7 @@ GossipService::GossipService(base::Environment environment, GossipParts parts, b
               .capacity = config_.max_relayed,
               .max_channels_of_subject = config_.max_relayed_of_subject}),
       accepted_(environment_),
+      windows_(std::make_shared<WindowMemory>()),
       macs_([this](const wire::PkiId& peer) { return !mapper_.OrganizationOf(peer).empty(); }),
       former_(std::make_unique<FormerChannels>(environment_, crypto_, mapper_.own_pki_id(), config_.stored_channels,
                                                config_.store_channels)),
@@ -208,7 +210,8 @@ bool GossipService::Join(const std::string& name, const JoinMessage& join, Block
                              .crypto = crypto_,
                              .emitter = emitter_,
                              .verifier = verifier_,
-                             .peers = discovery_};
+                             .peers = discovery_,
+                             .windows = windows_.get()};
     Channel::Observers observers{.block = std::move(on_block),
                                  .delivered = [this](const ReceivedMessagePtr& message) { Deliver(message); },
                                  .sink = blocks};

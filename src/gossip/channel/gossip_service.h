@@ -193,6 +193,7 @@ class GossipService final : private spreading::ChannelDirectory {
   StateInfoRelay relay_;
   comm::Demultiplexer<comm::ReceivedMessagePtr> accepted_;
   spreading::Dispatcher dispatcher_;
+  const std::shared_ptr<WindowMemory> windows_;
   std::map<std::string, Joined> channels_;
   ChannelMacs macs_;  // the MACs of channels_
   std::unique_ptr<FormerChannels> former_;

@@ -31,6 +31,7 @@
 namespace grapevine::channel {
 
 class StateInfoSchedule;
+struct WindowMemory;
 
 // What a channel and its parts use; borrowed, and must outlive them.
 struct ChannelParts {
@@ -41,6 +42,7 @@ struct ChannelParts {
   spreading::Emitter& emitter;
   spreading::EnvelopeVerifier& verifier;
   const spreading::PeerView& peers;
+  WindowMemory* windows = nullptr;  // null: the window has no limit in bytes
 };
 
 // One structure: a record per PKI-ID, replaced as a whole. A duplicate is recognised before its signature is
