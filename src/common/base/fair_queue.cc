@@ -9,8 +9,8 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
   State(Executor& on, Limits bounds) : executor(on), limits(bounds) {}
 
   Node& RootOf(Kind kind) { return roots[static_cast<std::size_t>(kind)]; }
-  std::size_t held() const { return roots[0].held + roots[1].held + roots[2].held; }
-  std::size_t waiting() const { return roots[0].waiting + roots[1].waiting + roots[2].waiting; }
+  std::size_t held() const { return roots[0].held + roots[1].held; }
+  std::size_t waiting() const { return roots[0].waiting + roots[1].waiting; }
 
   Node& Join(const ClientPath& client, Kind kind) {
     const SteadyTime now = executor.Now();
@@ -78,18 +78,16 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
   }
 
   // New work may wait for continuing work at another peer, and may have grown beyond every limit. So continuing work
-  // always has the difference between the two limits, and reads have their reserve, or one request of any size.
+  // always has the difference between the two limits, or one request of any size.
   bool FitsReserve(Kind kind, std::size_t amount) {
     const std::size_t same_kind = RootOf(kind).held;
-    if (kind == Kind::kNew) return held() == (amount > limits.idle_host ? RootOf(Kind::kRead).held : 0);
-    if (kind == Kind::kRead) return same_kind == 0 || same_kind + amount <= limits.read_reserve;
+    if (kind == Kind::kNew) return held() == 0;
     return same_kind == 0 || same_kind + amount + limits.new_work <= limits.continuing_work;
   }
 
   bool Fits(const Share& share, std::size_t amount) {
     if (FitsReserve(share.kind_, amount)) return true;
     if (const auto limit = IdleLimitOf(share)) return held() + amount <= *limit;
-    if (share.kind_ == Kind::kRead && RootOf(Kind::kNew).waiting > 0) return false;
     return held() + amount <= (share.kind_ == Kind::kContinuing ? limits.continuing_work : limits.new_work);
   }
 
@@ -98,7 +96,7 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
   bool IsNextOrPasses(Share& share) {
     Share& next = *Next(share.kind_);
     return &next == &share ||
-           (IdleLimitOf(share) && !IdleLimitOf(next) && share.amount_() <= next.amount_() / kPassingRatio);
+           (IdleLimitOf(share) && !IdleLimitOf(next) && share.amount_ <= next.amount_ / kPassingRatio);
   }
 
   // Does what Enqueue and Grant would do while no share waits, without their allocations.
@@ -113,7 +111,7 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
 
   // Grants the request of a share that waits, if its limit allows that.
   bool Grant(Share& share) {
-    const std::size_t amount = share.amount_();
+    const std::size_t amount = share.amount_;
     if (!Fits(share, amount)) return false;
     Dequeue(share.node_);
     share.Hold(amount);
@@ -135,7 +133,7 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
 
   void Serve() {
     is_serving_soon = false;
-    for (const Kind kind : {Kind::kContinuing, Kind::kNew, Kind::kRead}) {
+    for (const Kind kind : {Kind::kContinuing, Kind::kNew}) {
       for (Share* next = Next(kind); next != nullptr && Grant(*next); next = Next(kind)) {
         std::exchange(next->granted_, nullptr)();
       }
@@ -144,7 +142,7 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
 
   Executor& executor;
   const Limits limits;
-  std::array<Node, 3> roots;  // by kind
+  std::array<Node, 2> roots;  // by kind
   SteadyTime contended_until = SteadyTime::min();
   std::uint64_t arrivals = 0;
   SteadyTime next_sweep = SteadyTime::min();
@@ -168,11 +166,11 @@ FairQueue::Share::~Share() {
   for (Node* node = node_.parent; node != nullptr; node = node->parent) --node->shares;
 }
 
-bool FairQueue::Share::Request(std::move_only_function<std::size_t()> amount) {
+bool FairQueue::Share::Request(std::size_t amount) {
   CancelRequest();
   Hold(0);
-  if (state_->waiting() == 0 && state_->GrantAtOnce(*this, amount())) return true;
-  amount_ = std::move(amount);
+  if (state_->waiting() == 0 && state_->GrantAtOnce(*this, amount)) return true;
+  amount_ = amount;
   state_->Enqueue(node_);
   // What has just become free belongs to continuing work, if that waits.
   const bool must_yield = kind_ == Kind::kNew && state_->is_serving_soon && state_->Next(Kind::kContinuing) != nullptr;

@@ -29,12 +29,10 @@ class FairQueue {
   struct State;
 
  public:
-  // Each kind of work has its own limit and its own order. Work that continues a transaction is served first. Reads
-  // have the limits of new work, and give way to it beyond their reserve.
-  enum class Kind : std::uint8_t { kContinuing, kNew, kRead };
+  // Each kind of work has its own limit and its own order. Work that continues a transaction is served first.
+  enum class Kind : std::uint8_t { kContinuing, kNew };
 
-  // A request is granted if all shares together then hold no more than its limit, or if only reads hold anything and
-  // it exceeds every limit, or if nothing is held.
+  // A request is granted if all shares together then hold no more than its limit, or if nothing is held.
   // Whatever new work holds, continuing work may hold what its limit exceeds that of new work by.
   struct Limits {
     std::size_t new_work = 0;
@@ -42,7 +40,6 @@ class FairQueue {
     // These higher limits are for a client that holds nothing, so that it need not wait for those that hold much.
     std::size_t idle_client = 0;
     std::size_t idle_host = 0;
-    std::size_t read_reserve = 0;  // Reads may hold this much, whatever other work holds.
   };
 
   // A client is remembered for at least this long after its last call has begun.
@@ -75,7 +72,6 @@ class FairQueue {
     std::size_t held = 0;
     std::size_t shares = 0;
     std::size_t waiting = 0;
-    std::size_t note = 0;
     SteadyTime joined_at{};
   };
 
@@ -91,9 +87,9 @@ class FairQueue::Share {
   Share(const Share&) = delete;
   Share& operator=(const Share&) = delete;
 
-  // Gives back what the share holds, and asks for `amount()`, which may change while it waits. Returns true if it holds
-  // that now. Otherwise it waits, and the caller must call OnGranted before its event ends.
-  bool Request(std::move_only_function<std::size_t()> amount);
+  // Gives back what the share holds, and asks for `amount`. Returns true if it holds that now. Otherwise it waits, and
+  // the caller must call OnGranted before its event ends.
+  bool Request(std::size_t amount);
   // `granted` runs once, in a later event, and may destroy any share.
   void OnGranted(Task granted) { granted_ = std::move(granted); }
   void CancelRequest();
@@ -108,8 +104,6 @@ class FairQueue::Share {
   bool has_rivals() const;
   // Whether a share of another client or of the other kind waits.
   bool delays_others() const;
-  // Returns a number that the user may keep with the client for as long as that is remembered. It begins as 0.
-  std::size_t& note() { return node_.parent->note; }
 
  private:
   friend struct State;
@@ -118,7 +112,7 @@ class FairQueue::Share {
   const Kind kind_;
   const std::uint32_t weight_;
   Node node_;
-  std::move_only_function<std::size_t()> amount_;
+  std::size_t amount_ = 0;
   Task granted_;
 };
 

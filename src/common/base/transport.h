@@ -138,6 +138,11 @@ class UnaryCall {
   virtual void Respond(UnaryResult result) = 0;
   // Whether the client has cancelled the call or its deadline has passed, as far as the transport knows.
   virtual bool is_cancelled() const { return false; }
+  // Call it after Respond. `ended` runs when the response has left or the client has gone, unless this object is
+  // destroyed first, and may destroy it. Returns false, and drops `ended`, if there is nothing to wait for.
+  virtual bool AwaitEnd(Task /*ended*/) { return false; }
+  // Lets the destruction of this object cancel the call, even if its response has not left.
+  virtual void CutOff() {}
 };
 
 // The accepting side: one port, many services. A method without handler is answered with kUnimplemented.

@@ -27,7 +27,7 @@ base::Handle ProofTurns::Run(base::ByteView identity, const Client& client, Star
     base::Handle check;
   };
   auto turn = std::make_unique<Turn>(*queue_, client);
-  if (turn->share.Request([] { return std::size_t{1}; })) {
+  if (turn->share.Request(std::size_t{1})) {
     turn->check = start();
   } else {
     turn->share.OnGranted([&check = turn->check, start = std::move(start)]() mutable { check = start(); });

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 #include <utility>
 
@@ -10,22 +11,10 @@ namespace grapevine::endorsement {
 
 namespace {
 
-using QueueKind = base::FairQueue::Kind;
-
 // The message that invokes a chaincode has the arguments, and the proposal with them.
 constexpr std::size_t kInvocationCopies = 2;
 // The pool of the answers to one chaincode is so many times smaller than that of the calls.
 constexpr std::size_t kAnswerPoolDivisor = 8;
-
-// A gateway's calls wait for other peers' endorsements. They leave memory free for those, or two peers could wait for
-// each other.
-base::FairQueue::Limits CallMemoryLimits(std::size_t bytes) {
-  return {.new_work = bytes / 2,
-          .continuing_work = bytes / 4 * 3,
-          .idle_client = bytes / 8 * 7,
-          .idle_host = bytes,
-          .read_reserve = bytes / 8};
-}
 
 base::FairQueue::Limits TurnLimits(std::size_t processors) {
   constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
@@ -42,15 +31,14 @@ base::Gauge& WaitingGauge(base::Metrics& metrics, const char* resource) {
 // applications of older SDKs call that service too.
 std::uint32_t TurnWeight(AdmittedCall::Kind kind) { return kind == AdmittedCall::Kind::kEndorsement ? 1 : 4; }
 
-QueueKind MemoryKind(AdmittedCall::Kind kind, std::size_t request_bytes) {
-  using Kind = AdmittedCall::Kind;
-  if (kind == Kind::kEndorsement || kind == Kind::kSubmit) return QueueKind::kContinuing;
-  return kind == Kind::kEvaluation && request_bytes <= AdmittedCall::kSmallRequest ? QueueKind::kRead : QueueKind::kNew;
-}
-
-// A connection's large requests count as those of a second connection, with their own order and their own guess.
-base::ClientPath MemoryPath(base::ClientPath client, std::size_t request_bytes) {
-  if (request_bytes > AdmittedCall::kSmallRequest) client.back() = ~client.back();
+// A connection's large requests and its small evaluations each count as those of a further connection, with their own
+// order, share and guess.
+base::ClientPath MemoryPath(base::ClientPath client, AdmittedCall::Kind kind, std::size_t request_bytes) {
+  if (request_bytes > AdmittedCall::kSmallRequest) {
+    client.back() = ~client.back();
+  } else if (kind == AdmittedCall::Kind::kEvaluation) {
+    client.back() = std::rotl(~client.back(), 1);
+  }
   return client;
 }
 
@@ -60,8 +48,8 @@ Admission::Admission(base::Executor& executor, base::Metrics& metrics, const Adm
     : executor_(executor),
       memory_bytes_(config.memory_bytes),
       largest_call_bytes_(config.largest_call_bytes),
-      memory_(executor, CallMemoryLimits(config.memory_bytes)),
-      granted_(executor, config.memory_bytes),
+      memory_(executor, {.pool_bytes = config.memory_bytes, .total_bytes = config.largest_call_bytes},
+              [this] { UpdateMetrics(); }),
       turns_(executor, TurnLimits(config.processors)),
       proofs_(executor, std::max<std::size_t>(config.processors / 2, 1)),
       memory_held_(
@@ -75,7 +63,7 @@ Admission::Admission(base::Executor& executor, base::Metrics& metrics, const Adm
 
 void Admission::UpdateMetrics() {
   memory_held_.Set(static_cast<std::int64_t>(memory_.held()));
-  waiting_for_memory_.Set(static_cast<std::int64_t>(memory_.waiting() + granted_.waiting()));
+  waiting_for_memory_.Set(static_cast<std::int64_t>(memory_.waiting()));
   waiting_for_turn_.Set(static_cast<std::int64_t>(turns_.waiting()));
 }
 
@@ -83,22 +71,18 @@ AdmittedCall::AdmittedCall(Admission& admission, const base::ClientPath& client,
     : admission_(admission),
       client_(client),
       kind_(kind),
-      memory_(admission.memory_, MemoryPath(client, request_bytes), MemoryKind(kind, request_bytes)),
       request_bytes_(request_bytes),
-      grant_(admission.granted_, kind == Kind::kEndorsement ? CallMemory::Lane::kEndorser : CallMemory::Lane::kGateway),
+      grant_(admission.memory_, kind == Kind::kEndorsement ? CallMemory::Lane::kEndorser : CallMemory::Lane::kGateway,
+             MemoryPath(client, kind, request_bytes)),
       fixed_(request_bytes * (kind == Kind::kSubmit ? kEnvelopeCopies : kProposalCopies - kInvocationCopies)),
       invocation_(kind == Kind::kSubmit ? 0 : request_bytes * kInvocationCopies),
-      most_needed_(Needed()),
-      runs_alone_(kind != Kind::kSubmit && request_bytes > admission.memory_bytes_ / 2) {
-  if (kind != Kind::kSubmit) turn_.emplace(admission.turns_, client, QueueKind::kNew, TurnWeight(kind));
+      most_needed_(Needed()) {
+  if (kind != Kind::kSubmit) turn_.emplace(admission.turns_, client, base::FairQueue::Kind::kNew, TurnWeight(kind));
   ++admission_.calls_;
   admission_.in_use_until_ = admission.executor_.Now() + base::FairQueue::kClientMemory;
 }
 
 AdmittedCall::~AdmittedCall() {
-  memory_.CancelRequest();
-  memory_.Hold(0);
-  grant_.CancelWait();
   turn_.reset();
   --admission_.calls_;
   admission_.UpdateMetrics();
@@ -115,77 +99,44 @@ base::Result<void> AdmittedCall::CheckLimit() const {
       (Needed() >> 20) + 1, admission_.largest_call_bytes_ >> 20);
 }
 
-// Nothing changes for a guess beyond the pool, except that it takes longer to fall.
-std::size_t AdmittedCall::Guess() {
-  const std::size_t usual = memory_.note() == 0 ? kFirstGuess : memory_.note();
-  return std::max(std::min(most_needed_, admission_.memory_bytes_ + 1), usual);
-}
-
-// The order of clients counts a call that can share the memory as at most a part of it, so that it does not stop all
-// others.
-std::size_t AdmittedCall::Counted(std::size_t bytes) const {
-  return runs_alone_ ? bytes : std::min(bytes, admission_.memory_bytes_ / 4);
-}
-
-void AdmittedCall::HoldMemory(std::size_t bytes) {
-  memory_.Hold(Counted(bytes));
-  admission_.UpdateMetrics();
-}
-
 bool AdmittedCall::TakeMemory() {
   if (kind_ == Kind::kSubmit) {
-    HoldMemory(Needed());
+    grant_.Park(Needed());
     return true;
   }
-  return memory_.Request([this] { return Counted(runs_alone_ ? Needed() : Guess()); }) && TakeGrant();
-}
-
-// A client whose calls grow large gets their memory at once, so that they are not executed twice.
-bool AdmittedCall::TakeGrant() {
-  reserved_ = std::max(Needed(), memory_.note() > kFirstGuess ? memory_.note() : 0);
-  if (!grant_.TryHold(reserved_)) return false;
+  if (!grant_.TryBegin(Needed())) return false;
   Begin();
   return true;
 }
 
 void AdmittedCall::AwaitMemory(base::Task begin) {
-  if (memory_.is_waiting()) {
-    memory_.OnGranted(
-        [this, begin = std::move(begin)]() mutable { TakeGrant() ? begin() : AwaitMemory(std::move(begin)); });
-  } else {
-    grant_.Await(reserved_, [this, begin = std::move(begin)]() mutable {
-      Begin();
-      begin();
-    });
-  }
-  admission_.UpdateMetrics();
+  grant_.AwaitBegin(Needed(), [this, begin = std::move(begin)]() mutable {
+    Begin();
+    begin();
+  });
 }
 
 void AdmittedCall::Begin() {
   has_begun_ = true;
-  holds_guess_ = kind_ != Kind::kEvaluation || memory_.held() > kLeastGuess;  // A small read is not worth a timer.
-  if (holds_guess_) {
-    guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] {
-      holds_guess_ = false;
-      HoldMemory(Needed());
-      reserved_ = 0;
-      grant_.Hold(std::min(grant_.bytes(), Needed()));
-    });
-  }
-  admission_.UpdateMetrics();
+  guessed_ = grant_.bytes();
+  if (guessed_ <= kLeastGuess) return;
+  guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] {
+    guessed_ = 0;
+    grant_.Shrink(Needed());
+  });
 }
 
+// The guess follows a larger call at once. Nothing changes for a guess beyond the pool, except that it takes longer to
+// fall.
 void AdmittedCall::NoteGrowth() {
   most_needed_ = std::max(most_needed_, Needed());
-  if (Needed() <= memory_.held()) return;
-  HoldMemory(Needed());
-  memory_.note() = Guess();
+  grant_.guess() = std::max(grant_.guess(), std::min(most_needed_, admission_.memory_bytes_ + 1));
 }
 
 bool AdmittedCall::Grow() {
   if (!has_begun_) return true;
   NoteGrowth();
-  return Needed() <= admission_.largest_call_bytes_ && grant_.TryHold(std::max(Needed(), reserved_));
+  return Needed() <= admission_.largest_call_bytes_ && grant_.TryHold(std::max({Needed(), guessed_, repeated_}));
 }
 
 bool AdmittedCall::TakeForKept(std::size_t bytes) {
@@ -200,28 +151,29 @@ bool AdmittedCall::TakeForPassing(std::size_t bytes) {
 }
 
 base::Handle AdmittedCall::AwaitMemoryAgain(base::Task begin) {
-  const std::size_t wanted = Needed() + Needed() / 4;
+  // The margin leaves an eighth of the total to the other calls, because some of them hold memory while they wait.
+  const std::size_t wanted =
+      std::max(Needed(), std::min(Needed() + Needed() / 4, admission_.largest_call_bytes_ / 8 * 7));
   ForgetExecution();
-  // Its share holds new calls back for a while, because they are likely to be discarded too.
-  guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] { HoldMemory(fixed_); });
-  holds_guess_ = false;
-  reserved_ = 0;
+  guess_timeout_.Reset();
+  guessed_ = 0;
+  repeated_ = wanted;
   grant_.Hold(fixed_);
-  grant_.Await(wanted, [this, wanted, begin = std::move(begin)]() mutable {
-    guess_timeout_.Reset();
-    reserved_ = wanted;
-    HoldMemory(most_needed_);
-    begin();
-  });
-  admission_.UpdateMetrics();
+  grant_.Await(wanted, std::move(begin));
   admission_.repeated_.Add();
   if (!lifetime_) lifetime_.emplace();
   return base::Handle(lifetime_->Guard([this] { grant_.CancelWait(); }));
 }
 
+// A result exists only twice until it is counted. So one that is somewhat larger than the guess is built only once.
+std::size_t AdmittedCall::RoomForResult() const {
+  if (!has_begun_) return std::numeric_limits<std::size_t>::max();
+  return std::max(kSmallRequest, (grant_.bytes() - std::min(grant_.bytes(), fixed_)) / 2);
+}
+
 CallMemory& AdmittedCall::AnswersTo(const std::string& package_id) {
-  const std::size_t pool_bytes = admission_.memory_bytes_ / kAnswerPoolDivisor;
-  return admission_.answers_.try_emplace(package_id, admission_.executor_, pool_bytes).first->second;
+  const CallMemory::Limits limits{.pool_bytes = admission_.memory_bytes_ / kAnswerPoolDivisor};
+  return admission_.answers_.try_emplace(package_id, admission_.executor_, limits).first->second;
 }
 
 base::Result<void> AdmittedCall::CheckAnswer(std::size_t bytes) {
@@ -242,42 +194,43 @@ void AdmittedCall::AddMemory(std::size_t bytes) {
   grant_.Hold(std::max(grant_.bytes(), std::min(Needed(), grant_.bytes() + bytes)));
 }
 
+// A guess beyond the pool is given up at once, because the next large call waits for that right.
 void AdmittedCall::KeepMemory(std::size_t bytes) {
-  runs_alone_ = false;
   fixed_ = bytes;
-  invocation_ = kept_ = passing_ = reserved_ = 0;
-  grant_.Park(bytes);
-  if (!holds_guess_) HoldMemory(bytes);
+  invocation_ = kept_ = passing_ = repeated_ = 0;
+  if (grant_.place() == MemoryGrant::Place::kBeyond) guessed_ = 0;
+  grant_.Park(std::max(bytes, guessed_));
 }
 
-// The guess follows a larger call at once, and smaller ones by a quarter of the difference.
+// The guess follows smaller calls by a quarter of the difference.
 void AdmittedCall::Answered(std::size_t response_bytes) {
   if (is_prolonged_) return;
   place_.Reset();
-  runs_alone_ = false;
   if (std::exchange(has_begun_, false)) {
-    const std::size_t guess = Guess();
-    memory_.note() = std::max(kLeastGuess, guess - (guess - std::min(most_needed_, guess)) / 4);
+    NoteGrowth();
+    std::size_t& guess = grant_.guess();
+    guess = std::max(kLeastGuess, guess - (guess - std::min(most_needed_, guess)) / 4);
   }
   guess_timeout_.Reset();
-  memory_.CancelRequest();
-  grant_.CancelWait();
-  grant_.Park(response_bytes);
+  grant_.HoldAnswer(response_bytes);
   EndTurn();
-  HoldMemory(response_bytes);
+  admission_.UpdateMetrics();
 }
 
-// The turn also pays for what the chaincode is likely to send, because that delays others in its stream.
+// The turn also pays for what the chaincode is likely to send, because that delays others in its stream. Until a client
+// has had an answer, nothing is known of that.
 bool AdmittedCall::TakeFirstTurn() {
   if (turn_number_ > 0) return true;
-  const std::size_t beyond = memory_.note() - std::min(memory_.note(), std::max(kLeastGuess, Needed()));
-  return TakeTurn(StepCost::Of(StepCost::kProposal, request_bytes_ + Counted(beyond) / kResultCopies));
+  const std::size_t guess = grant_.guess() == CallMemory::kSmallCall ? 0 : grant_.guess();
+  const std::size_t beyond = guess - std::min(guess, std::max(kLeastGuess, Needed()));
+  return TakeTurn(StepCost::Of(StepCost::kProposal,
+                               request_bytes_ + std::min(beyond, admission_.memory_bytes_ / 4) / kResultCopies));
 }
 
 bool AdmittedCall::TakeTurn(std::size_t cost) {
   EndTurn();
   if (!turn_ || !turn_->has_rivals()) return true;
-  if (!turn_->Request([cost] { return cost; })) return false;
+  if (!turn_->Request(cost)) return false;
   BeginTurn();
   return true;
 }

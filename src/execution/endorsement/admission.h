@@ -1,5 +1,14 @@
-// Decides when the calls of applications may use the peer's memory and its chaincodes
-// (docs/internals/design.md#how-do-clients-share-a-peer).
+// Decides when the calls of applications may use the peer's memory and its chaincodes. It has these rules:
+//
+// 1. A call holds its memory in one account (call_memory.h), from its request until its client has taken the answer.
+// 2. A call begins with what the last calls of its client have needed, because its own need is known only when its
+//    chaincode has run. Without that guess, a burst of large calls would be executed and then discarded.
+// 3. An execution that gets no more memory is discarded and repeated. It cannot wait, because all executions of a
+//    chaincode share one stream, in which the oldest call's next message may be behind it.
+// 4. While clients compete, each step at a chaincode takes a turn of a fair queue. So few steps queue in that stream,
+//    where a cheap call could not pass them.
+//
+// See also docs/internals/design.md#how-do-clients-share-a-peer.
 #pragma once
 
 #include <chrono>
@@ -25,12 +34,13 @@ namespace grapevine::endorsement {
 struct DecodedProposal;
 
 struct AdmissionConfig {
-  std::size_t memory_bytes = std::size_t{256} << 20;  // for the calls in progress
+  std::size_t memory_bytes = std::size_t{256} << 20;  // the pool of the calls in progress
   std::size_t processors = 2;
-  std::size_t largest_call_bytes = std::numeric_limits<std::size_t>::max();  // A call that needs more is refused.
+  // A call that needs more is refused. It is also the total of all calls, apart from the reserve for small ones.
+  std::size_t largest_call_bytes = std::numeric_limits<std::size_t>::max();
 };
 
-// Owns the queues that all calls of a peer share: for memory, for turns at the chaincodes, and for Idemix proofs. One
+// Owns what all calls of a peer share: the account of memory, and the queues for chaincodes and for Idemix proofs. One
 // executor. It must outlive its calls, and `executor` and `metrics` must outlive it.
 class Admission {
  public:
@@ -47,8 +57,7 @@ class Admission {
   base::Executor& executor_;
   const std::size_t memory_bytes_;
   const std::size_t largest_call_bytes_;
-  base::FairQueue memory_;                     // It decides by guesses which client's call begins next.
-  CallMemory granted_;                         // It bounds what the calls take.
+  CallMemory memory_;
   std::map<std::string, CallMemory> answers_;  // These bound the answers to each chaincode, by its package id.
   base::FairQueue turns_;
   msp::ProofTurns proofs_;
@@ -81,7 +90,7 @@ class AdmittedCall {
   enum class Kind : std::uint8_t {
     kNew,          // an endorsement through this peer's gateway
     kEndorsement,  // a proposal to the Endorser service, which is how other peers collect endorsements
-    kSubmit,       // never waits; its envelope makes new calls wait
+    kSubmit,       // never waits; its envelope takes room from new calls
     kEvaluation,   // an evaluation through this peer's gateway
   };
 
@@ -90,13 +99,11 @@ class AdmittedCall {
   static constexpr int kTurnTimePerCost = 10;
   static constexpr base::Duration kShortestTurn = std::chrono::milliseconds(2);
   static constexpr base::Duration kLongestTurn = std::chrono::milliseconds(100);
-  // How much memory a call needs is known only when its chaincode has written. Until then, but no longer than
-  // kLongestGuess, it holds what the last calls of its client have needed.
-  static constexpr std::size_t kFirstGuess = std::size_t{2} << 20;
+  // A guess is at least kLeastGuess. A call holds a larger one no longer than kLongestGuess.
   static constexpr std::size_t kLeastGuess = std::size_t{64} << 10;
   static constexpr base::Duration kLongestGuess = std::chrono::seconds(1);
   // A request up to this size does not queue for memory behind its connection's larger ones. If it is an evaluation,
-  // it does not queue behind any endorsement.
+  // it does not queue behind its connection's endorsements either.
   static constexpr std::size_t kSmallRequest = std::size_t{64} << 10;
   // The peer holds so many copies of a proposal, of what its chaincode sends, and of an envelope at the same time.
   static constexpr std::size_t kProposalCopies = 4;
@@ -124,6 +131,8 @@ class AdmittedCall {
   // Gives back the memory of the discarded execution, and waits for a quarter more than that has asked for. `begin`
   // runs in a later event. Destroying the handle cancels it.
   base::Handle AwaitMemoryAgain(base::Task begin);
+  // Returns the size of the largest result that may be built with the memory that the call holds now.
+  std::size_t RoomForResult() const;
   // These serve AnswerMemory. An answer has the limit of a result, and after a larger one CheckLimit fails too.
   CallMemory& AnswersTo(const std::string& package_id);
   base::Result<void> CheckAnswer(std::size_t bytes);
@@ -135,7 +144,8 @@ class AdmittedCall {
   // Says that the call has made its copies, and needs only `bytes` while it waits for another peer or a build.
   // It keeps the rest until kLongestGuess is over, because a short wait is followed by more copies.
   void KeepMemory(std::size_t bytes);
-  // Gives back all but the memory of the response, and improves the guess for the client's next call.
+  // Gives back all but the memory of the response, and improves the guess for the client's next call. Destroy this
+  // object when the client has taken the response.
   void Answered(std::size_t response_bytes);
   // Keeps the call's place of a limit until Answered.
   void KeepPlace(base::Handle place) { place_ = std::move(place); }
@@ -163,30 +173,24 @@ class AdmittedCall {
 
  private:
   std::size_t Needed() const;
-  std::size_t Guess();
-  bool TakeGrant();
   bool Grow();
   void NoteGrowth();
-  std::size_t Counted(std::size_t bytes) const;
   void Begin();
   void BeginTurn();
-  void HoldMemory(std::size_t bytes);
 
   Admission& admission_;
   const base::ClientPath client_;
   const Kind kind_;
-  base::FairQueue::Share memory_;
   std::optional<base::FairQueue::Share> turn_;  // a submission has none
   const std::size_t request_bytes_;
-  CallMemory::Grant grant_;
+  MemoryGrant grant_;
   std::size_t fixed_;         // what it needs beside an execution
   std::size_t invocation_;    // the message that invokes the chaincode, whose room the execution then uses
   std::size_t kept_ = 0;      // what the execution keeps
   std::size_t passing_ = 0;   // the execution's largest passing message
-  std::size_t reserved_ = 0;  // what it is granted at least
+  std::size_t guessed_ = 0;   // what it holds at least, until kLongestGuess is over
+  std::size_t repeated_ = 0;  // what it holds at least during a repeated execution
   std::size_t most_needed_;
-  bool runs_alone_;  // Its request is too large to share the memory with other proposals.
-  bool holds_guess_ = false;
   bool has_begun_ = false;
   bool is_prolonged_ = false;
   std::uint64_t turn_number_ = 0;

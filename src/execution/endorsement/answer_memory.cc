@@ -6,7 +6,7 @@
 
 namespace grapevine::endorsement {
 
-CallMemory::Grant* AnswerMemory::GrantFor(std::size_t bytes) {
+MemoryGrant* AnswerMemory::GrantFor(std::size_t bytes) {
   const auto call = bytes > AdmittedCall::kSmallRequest ? scope_.FindCall() : nullptr;
   if (call == nullptr) {
     grant_.reset();
@@ -22,16 +22,16 @@ base::Result<void> AnswerMemory::CheckLimit(std::size_t bytes) const {
 }
 
 bool AnswerMemory::TryHold(std::size_t bytes) {
-  CallMemory::Grant* const grant = GrantFor(bytes);
+  MemoryGrant* const grant = GrantFor(bytes);
   return grant == nullptr || grant->TryHold(bytes * AdmittedCall::kAnswerCopies);
 }
 
 void AnswerMemory::Hold(std::size_t bytes) {
-  if (CallMemory::Grant* const grant = GrantFor(bytes)) grant->Hold(bytes * AdmittedCall::kAnswerCopies);
+  if (MemoryGrant* const grant = GrantFor(bytes)) grant->Hold(bytes * AdmittedCall::kAnswerCopies);
 }
 
 void AnswerMemory::Await(std::size_t bytes, base::Task granted) {
-  CallMemory::Grant* const grant = GrantFor(bytes);
+  MemoryGrant* const grant = GrantFor(bytes);
   if (grant == nullptr) return granted();
   scope_.FindCall()->DelayRead();
   grant->Await(bytes * AdmittedCall::kAnswerCopies, std::move(granted));

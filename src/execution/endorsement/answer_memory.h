@@ -36,11 +36,11 @@ class AnswerMemory {
 
  private:
   // Returns null, and gives all memory back, if an answer of this size is not counted.
-  CallMemory::Grant* GrantFor(std::size_t bytes);
+  MemoryGrant* GrantFor(std::size_t bytes);
 
   const Scope& scope_;
   const std::string& package_id_;
-  std::optional<CallMemory::Grant> grant_;
+  std::optional<MemoryGrant> grant_;
 };
 
 }  // namespace grapevine::endorsement

@@ -391,12 +391,22 @@ void ProposalRun::Execute() {
 void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
   scope_.reset();  // what it reads is not recorded
   outcome_.version = kSystemVersion;
-  pending_ = chaincode.Invoke(*proposal_, [this](protos::Response response) {
+  const auto room = std::make_shared<AnswerRoom>();
+  if (const auto call = call_.lock()) room->bytes = call->RoomForResult();
+  pending_ = chaincode.Invoke(*proposal_, room, [this, room, &chaincode](protos::Response response) {
+    if (room->needed_bytes > 0) return InvokeWithRoom(chaincode, room->needed_bytes);
     if (response.status() == SystemChaincode::kUnimplemented)
       return Refuse(StatusCode::kUnimplemented, response.message());
     if (response.status() == SystemChaincode::kUnavailable) return Refuse(StatusCode::kUnavailable, response.message());
     RespondWithinMemory(std::move(response));
   });
+}
+
+void ProposalRun::InvokeWithRoom(SystemChaincode& chaincode, std::size_t bytes) {
+  const auto call = call_.lock();
+  if (call == nullptr || call->TakeForPassing(bytes * AdmittedCall::kResultCopies))
+    return InvokeSystemChaincode(chaincode);
+  ExecuteAgainWithMemory(*call);
 }
 
 void ProposalRun::InvokeLifecycle() {

@@ -106,6 +106,8 @@ class ProposalRun {
   void LookedUp(LookUp found);
   void Invoke();
   void InvokeSystemChaincode(SystemChaincode& chaincode);
+  // Invokes it again when the call holds the memory for an answer of this size.
+  void InvokeWithRoom(SystemChaincode& chaincode, std::size_t bytes);
   void InvokeLifecycle();
   void RunLifecycle();
   void Execute();

@@ -1,7 +1,10 @@
 // Code of the peer that answers under the name of a chaincode, without a simulation: qscc, cscc, lscc and _state.
 #pragma once
 
+#include <cstddef>
 #include <functional>
+#include <limits>
+#include <memory>
 #include <string>
 
 #include "base/handle.h"
@@ -10,6 +13,13 @@
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::endorsement {
+
+// The memory that a call holds for its answer, whose size is known only while it is built. One job uses it at a time.
+struct AnswerRoom {
+  std::size_t bytes = std::numeric_limits<std::size_t>::max();
+  // If this is set, the answer was larger and has been dropped. The call must get so much, and ask again.
+  std::size_t needed_bytes = 0;
+};
 
 // One executor.
 class SystemChaincode {
@@ -22,7 +32,8 @@ class SystemChaincode {
   virtual ~SystemChaincode() = default;
 
   // Checks whether the creator may ask. `done` runs once, as an event of its own; destroying the handle suppresses it.
-  virtual base::Handle Invoke(const Proposal& proposal, std::move_only_function<void(protos::Response)> done) = 0;
+  virtual base::Handle Invoke(const Proposal& proposal, std::shared_ptr<AnswerRoom> room,
+                              std::move_only_function<void(protos::Response)> done) = 0;
 };
 
 // Returns whether the peer itself answers under this name.

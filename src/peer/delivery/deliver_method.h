@@ -78,6 +78,8 @@ struct DeliverServiceConfig {
   // are behind wait for each other, and one whose client has taken nothing for `stall_timeout` is cut off.
   std::size_t max_client_unsent_bytes = 64UL << 20;
   std::size_t max_total_unsent_bytes = 256UL << 20;
+  // The size of a response with private data is known only when it is made, so a peer makes only so many at a time.
+  std::size_t max_private_encodings = 4;
   base::Duration stall_timeout = std::chrono::seconds(10);
   base::Duration room_retry = std::chrono::milliseconds(250);  // the pause of a stream that waits for room
 };

@@ -138,7 +138,7 @@ ServiceSettings PeerCore::MakeServiceSettings(base::Transport& transport) {
   const MemoryBudget memory(configuration);
   endorsement::EndorserConfig& endorsing = settings.endorsing;
   endorsing.max_searches = MaxSearchJobs(host_->processors);
-  endorsing.max_reads = memory.reads();
+  endorsing.max_reads = settings.proposals.max_reads = memory.reads();
   endorsing.cache_bytes = memory.Fit(endorsing.cache_bytes);
   memory.Fit(settings.events);
   return settings;

@@ -60,6 +60,10 @@ class MethodTable::UnaryOperation final : public base::StreamHandler,
   void OnEnd(const Status& /*status*/) override {
     const auto keep = shared_from_this();
     has_ended_ = true;
+    LeaveTable();
+    if (ended_) std::exchange(ended_, nullptr)();
+  }
+  void LeaveTable() {
     if (const auto state = state_.lock()) state->calls.erase(id_);
   }
 
@@ -70,12 +74,14 @@ class MethodTable::UnaryOperation final : public base::StreamHandler,
   Bytes request_;
   int messages_ = 0;
   bool has_ended_ = false;
+  base::Task ended_;
 };
 
 class MethodTable::UnaryOperation::Call final : public base::UnaryCall {
  public:
   explicit Call(std::shared_ptr<UnaryOperation> operation) : operation_(std::move(operation)) {}
   ~Call() override {
+    operation_->ended_ = nullptr;
     if (answered_) return;
     operation_->Respond(
         {.status = {.code = StatusCode::kInternal, .message = "the server gave no answer", .details = {}},
@@ -89,6 +95,12 @@ class MethodTable::UnaryOperation::Call final : public base::UnaryCall {
     if (std::exchange(answered_, true)) return;
     operation_->Respond(std::move(result));
   }
+  bool AwaitEnd(base::Task ended) override {
+    if (operation_->has_ended()) return false;
+    operation_->ended_ = std::move(ended);
+    return true;
+  }
+  void CutOff() override { operation_->LeaveTable(); }
 
  private:
   std::shared_ptr<UnaryOperation> operation_;

@@ -30,7 +30,7 @@ Reservation::Reservation(RequestBudget& budget, const base::ClientPath& client, 
       share_(budget.queue_, client,
              std::ranges::count(budget.options_.continuing_methods, method) > 0 ? base::FairQueue::Kind::kContinuing
                                                                                 : base::FairQueue::Kind::kNew) {
-  if (share_.Request([bytes] { return bytes; })) {
+  if (share_.Request(bytes)) {
     WatchArrival();
     return;
   }

@@ -166,7 +166,7 @@ class NodeProcess {
     configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
     const node::MemoryBudget budget(configuration_);
     runtime::StorageMemory::SetMegabytes(budget.storage_megabytes());
-    validation::LimitKnownIdentities(budget.Fit(validation::kUsualKnownIdentitiesMemory));
+    validation::LimitKnownIdentities(budget.FitSmallCache(validation::kUsualKnownIdentitiesMemory));
     LogResources();
     GRAPEVINE_TRY(LeaveRoot());
     AnswerProbes(/*may_use_token=*/false);

@@ -26,7 +26,7 @@ class FairQueueTest : public ::testing::Test {
   std::unique_ptr<Share> Ask(const std::string& name, const ClientPath& client, std::size_t amount,
                              Kind kind = Kind::kNew) {
     auto share = std::make_unique<Share>(*queue_, client, kind);
-    if (share->Request([amount] { return amount; })) {
+    if (share->Request(amount)) {
       granted_.push_back(name);
     } else {
       share->OnGranted([this, name] { granted_.push_back(name); });
@@ -71,7 +71,7 @@ class FairQueueTest : public ::testing::Test {
       used_[caller.name] += caller.cost;
       caller.timer = executor_.After(std::chrono::microseconds(500), [this, &caller] { Repeat(caller); });
     };
-    caller.share->Request([&caller] { return caller.cost; }) ? use() : caller.share->OnGranted(use);
+    caller.share->Request(caller.cost) ? use() : caller.share->OnGranted(use);
   }
 
   std::vector<std::string> granted_;
@@ -143,14 +143,6 @@ TEST_F(FairQueueTest, ARequestAboveAllLimitsRunsAlone) {
   EXPECT_THAT(Granted(), ::testing::ElementsAre("large"));
 }
 
-TEST_F(FairQueueTest, AClientIsForgottenAfterItsLastCall) {
-  Ask("gone", {1, 1, 1}, 1)->note() = 7;
-  EXPECT_EQ(Ask("back", {1, 1, 1}, 1)->note(), 7U);
-  world_.scheduler().RunFor(2 * FairQueue::kClientMemory);
-  const auto later = Ask("later", {1, 1, 1}, 1);
-  EXPECT_EQ(later->note(), 0U);
-}
-
 TEST_F(FairQueueTest, ClientsAreRivalsOnlyIfTheirCallsOverlap) {
   Ask("gone", {1, 1, 1}, 1);
   const auto successor = Ask("successor", {1, 1, 2}, 1);
@@ -213,23 +205,10 @@ TEST_F(FairQueueTest, AWithdrawnRequestMakesWayForTheNextOne) {
 TEST_F(FairQueueTest, ANewRequestReplacesWhatTheShareHeldOrAskedFor) {
   const auto holder = Ask("holder", {1, 1, 1}, 500);
   const auto share = Ask("share", {1, 1, 1}, 900);
-  EXPECT_TRUE(share->Request([] { return 400; }));
-  EXPECT_TRUE(share->Request([] { return 500; }));
+  EXPECT_TRUE(share->Request(400));
+  EXPECT_TRUE(share->Request(500));
   EXPECT_EQ(queue_->waiting(), 0U);
   EXPECT_EQ(queue_->held(), 1000U);
-}
-
-TEST_F(FairQueueTest, ReadsGiveWayToNewWorkOnlyBeyondTheirReserve) {
-  queue_ = std::make_unique<FairQueue>(executor_, FairQueue::Limits{1000, 1500, 1750, 2000, 200});
-  const auto holder = Ask("holder", {1, 1, 1}, 100);
-  auto large = Ask("large", {1, 1, 1}, 950);
-  Ask("alone", {1, 1, 1}, 5000, Kind::kRead);
-  const auto first = Ask("first", {1, 1, 1}, 100, Kind::kRead);
-  const auto second = Ask("second", {1, 1, 1}, 100, Kind::kRead);
-  const auto third = Ask("third", {1, 1, 1}, 1, Kind::kRead);
-  EXPECT_THAT(Granted(), ::testing::ElementsAre("holder", "alone", "first", "second"));
-  large.reset();
-  EXPECT_THAT(Granted(), ::testing::ElementsAre("third"));
 }
 
 TEST_F(FairQueueTest, AClientGetsNoCreditForTheTimeBeforeItCame) {

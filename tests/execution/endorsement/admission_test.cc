@@ -145,7 +145,7 @@ TEST_F(AdmissionTest, ReadsAndEndorsementsDoNotStarveEachOther) {
   RunFor(std::chrono::milliseconds(3100));
   EXPECT_GE(reads.running, 7U);
   EXPECT_GE(writes.running, 5U);
-  EXPECT_LE(reads.running + 4 * writes.running, 40U) << "half of the memory, and the reserve";
+  EXPECT_LE(reads.running + 4 * writes.running, 50U) << "a third of the memory for each kind";
 }
 
 TEST_F(AdmissionTest, ARequestLargerThanTheMemoryRunsAloneBesideReads) {
@@ -202,11 +202,11 @@ TEST_F(AdmissionTest, AFarChaincodeServesThousandsOfSharedCallsASecond) {
 TEST_F(AdmissionTest, ABurstOfLargeResultsRunsAFewAtATime) {
   Client client{.path = {1, 1, 1}, .steps = 2, .cost = 5000, .bytes = std::size_t{6} << 20};
   Start(client, 400);
-  EXPECT_EQ(client.running, kMemory / 2 / AdmittedCall::kFirstGuess);
+  EXPECT_EQ(client.running, 33U + 5) << "half of the pool, and half of the reserve";
   RunFor(std::chrono::milliseconds(500));
   client.most_running = 0;
   RunFor(std::chrono::milliseconds(5000));
-  EXPECT_EQ(client.most_running, 5U);
+  EXPECT_EQ(client.most_running, 6U);
   EXPECT_GT(client.calls, 500U);
 }
 
@@ -217,19 +217,20 @@ TEST_F(AdmissionTest, CallsThatHangDoNotKeepWhatWasGuessed) {
   EXPECT_EQ(client.running, 100U);
 }
 
-TEST_F(AdmissionTest, SubmissionsNeverWaitAndHoldBackNewCalls) {
+TEST_F(AdmissionTest, SubmissionsNeverWaitAndHoldBackLargeCallsOfTheirHost) {
   std::list<AdmittedCall> submissions;
-  for (int i = 0; i < 20; ++i) {
+  for (int i = 0; i < 40; ++i) {
     EXPECT_TRUE(submissions.emplace_back(admission_, base::ClientPath{1, 0, 1}, AdmittedCall::Kind::kSubmit, 1U << 20)
                     .TakeMemory());
   }
-  Client client{.path = {1, 1, 1}};
-  Start(client, 10);
-  RunFor(std::chrono::milliseconds(100));
-  EXPECT_EQ(client.most_running, 1U);
+  const auto begins = [this](std::uint64_t host, std::size_t bytes) {
+    return AdmittedCall(admission_, {host, 1, 1}, AdmittedCall::Kind::kNew, bytes).TakeMemory();
+  };
+  EXPECT_FALSE(begins(1, 1U << 20));
+  EXPECT_TRUE(begins(1, 1000));
+  EXPECT_TRUE(begins(2, 1U << 20));
   submissions.clear();
-  RunFor(std::chrono::milliseconds(100));
-  EXPECT_EQ(client.most_running, 10U);
+  EXPECT_TRUE(begins(1, 1U << 20));
 }
 
 }  // namespace

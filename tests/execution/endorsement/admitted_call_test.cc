@@ -49,24 +49,22 @@ class AdmittedCallTest : public ::testing::Test {
   int granted_ = 0;
 };
 
-TEST_F(AdmittedCallTest, OnlyOtherPeersSubmissionsAndSmallReadsPassAFullGateway) {
-  const CallPtr huge = Begin(Kind::kNew, 100 * kMiB);
-  EXPECT_FALSE(Make(Kind::kNew)->TakeMemory());
-  EXPECT_FALSE(Make(Kind::kEvaluation, AdmittedCall::kSmallRequest + 1)->TakeMemory());
+TEST_F(AdmittedCallTest, AConnectionsSmallCallsAndOtherPeersPassItsLargeCalls) {
+  const CallPtr large = Begin(Kind::kNew, 15 * kMiB);
+  EXPECT_FALSE(Make(Kind::kNew, kMiB / 2)->TakeMemory());
+  EXPECT_FALSE(Make(Kind::kEvaluation, kMiB / 2)->TakeMemory());
   EXPECT_TRUE(Make(Kind::kEvaluation, AdmittedCall::kSmallRequest)->TakeMemory());
-  const CallPtr first = Begin(Kind::kEndorsement, 2 * kMiB);
-  EXPECT_TRUE(Make(Kind::kEndorsement, 2 * kMiB)->TakeMemory());
-  const CallPtr submission = Begin(Kind::kSubmit, kMiB);
-  EXPECT_FALSE(Make(Kind::kEndorsement, 2 * kMiB)->TakeMemory()) << "submissions use the same reserve";
+  EXPECT_TRUE(Make(Kind::kNew)->TakeMemory());
+  EXPECT_TRUE(Make(Kind::kEndorsement, kMiB)->TakeMemory());
 }
 
 TEST_F(AdmittedCallTest, HoldsItsGuessThenItsNeedAndAtLastItsResponse) {
   for (const Kind kind : {Kind::kNew, Kind::kEvaluation}) {
     CallPtr call = Begin(kind, 1000);
     call->AddMemory(500);
-    EXPECT_EQ(Held(), AdmittedCall::kFirstGuess);
+    EXPECT_EQ(Held(), CallMemory::kSmallCall);
     call->KeepMemory(300);
-    EXPECT_EQ(Held(), AdmittedCall::kFirstGuess);
+    EXPECT_EQ(Held(), CallMemory::kSmallCall);
     scheduler_.RunFor(AdmittedCall::kLongestGuess);
     EXPECT_EQ(Held(), 300U);
     call->KeepMemory(200);
@@ -93,29 +91,37 @@ TEST_F(AdmittedCallTest, TheGuessRisesAtOnceAndFallsByAQuarter) {
   EXPECT_EQ(Held(), 0U);
 }
 
-TEST_F(AdmittedCallTest, OnlyASmallEvaluationNeedsNoTimer) {
+TEST_F(AdmittedCallTest, ASmallCallNeedsNoTimer) {
   for (const Kind kind : {Kind::kNew, Kind::kEvaluation}) {
     for (int i = 0; i < 20; ++i) Begin(kind)->Answered(0);
     const CallPtr call = Begin(kind);
     EXPECT_EQ(Held(), AdmittedCall::kLeastGuess);
-    EXPECT_EQ(scheduler_.pending(), kind == Kind::kNew ? 1U : 0U);
+    EXPECT_EQ(scheduler_.pending(), 0U);
   }
 }
 
-TEST_F(AdmittedCallTest, AHugeCallLetsOthersBeginOnceItWaitsOrIsAnswered) {
+TEST_F(AdmittedCallTest, AClientsGuessIsForgottenAfterItsLastCall) {
+  Begin()->AddMemory(8 * kMiB);
+  EXPECT_EQ(NextGuess(), 8 * kMiB);
+  scheduler_.RunFor(2 * base::FairQueue::kClientMemory);
+  EXPECT_EQ(NextGuess(), CallMemory::kSmallCall);
+}
+
+TEST_F(AdmittedCallTest, AHugeCallLetsTheNextBeginOnceItWaitsOrIsAnswered) {
   for (const auto release : {&AdmittedCall::KeepMemory, &AdmittedCall::Answered}) {
     const CallPtr huge = Begin(Kind::kNew, 100 * kMiB);
-    const CallPtr calls[] = {Make(), Make()};
+    const CallPtr calls[] = {Make(Kind::kNew, 20 * kMiB, 2), Make(Kind::kNew, 20 * kMiB, 3)};
     for (const CallPtr& call : calls) {
       ASSERT_FALSE(call->TakeMemory());
       call->AwaitMemory([this] { ++granted_; });
     }
     EXPECT_EQ(Waiting("memory"), 2);
     calls[0]->Answered(0);
-    (*huge.*release)(100 * kMiB);
-    scheduler_.RunFor(3s);
+    (*huge.*release)(10 * kMiB);
+    scheduler_.RunFor(1ms);
     EXPECT_EQ(std::exchange(granted_, 0), 1);
-    EXPECT_EQ(Held(), 16 * kMiB);
+    EXPECT_EQ(Held(), 90 * kMiB);
+    scheduler_.RunFor(3s);
   }
 }
 
@@ -123,9 +129,11 @@ TEST_F(AdmittedCallTest, ADestroyedCallLeavesBothQueues) {
   const CallPtr rival = Make(Kind::kNew, 0, 2);
   const CallPtr huge = Begin(Kind::kNew, 100 * kMiB);
   ASSERT_TRUE(huge->TakeTurn(kAllTurns));
-  CallPtr call = Make();
+  CallPtr call = Make(Kind::kNew, kMiB);
   ASSERT_FALSE(call->TakeMemory());
+  call->AwaitMemory([this] { ++granted_; });
   const base::Handle wait = WaitForTurn(*call);
+  ASSERT_EQ(Waiting("memory") + Waiting("turn"), 2);
   call.reset();
   EXPECT_EQ(Waiting("memory") + Waiting("turn"), 0);
 }

@@ -209,8 +209,8 @@ TEST(CallMemory, SmallCallsPassLargeOnesWhichExceedThePoolInTheirOrder) {
   constexpr std::size_t kPool = 64 * CallMemory::kSmallCall;
   simulation::Scheduler scheduler;
   simulation::SimulatedExecutor executor(scheduler, 1);
-  CallMemory memory(executor, kPool);
-  const auto make = [&] { return std::make_unique<CallMemory::Grant>(memory, CallMemory::Lane::kGateway); };
+  CallMemory memory(executor, {.pool_bytes = kPool});
+  const auto make = [&] { return std::make_unique<MemoryGrant>(memory, CallMemory::Lane::kGateway); };
   const auto stalled = make();
   stalled->Park(kPool);
   auto first = make();
@@ -230,8 +230,8 @@ TEST(CallMemory, IdleCallsLetOthersExceedThePoolWithinABound) {
   constexpr std::size_t kPool = 100 * CallMemory::kSmallCall;
   simulation::Scheduler scheduler;
   simulation::SimulatedExecutor executor(scheduler, 1);
-  CallMemory memory(executor, kPool);
-  std::list<CallMemory::Grant> grants;
+  CallMemory memory(executor, {.pool_bytes = kPool});
+  std::list<MemoryGrant> grants;
   int granted = 0;
   for (int i = 0; i < 3; ++i) {
     grants.emplace_back(memory, CallMemory::Lane::kGateway).Await(kPool + 1, [&] { ++granted; });
@@ -247,6 +247,71 @@ TEST(CallMemory, IdleCallsLetOthersExceedThePoolWithinABound) {
   grants.pop_front();
   scheduler.RunFor(1ms);
   EXPECT_EQ(granted, 3);
+}
+
+class MemoryRulesTest : public ::testing::Test {
+ protected:
+  static constexpr std::size_t kMiB = CallMemory::kSmallCall;
+
+  MemoryGrant& Add(const base::ClientPath& client) {
+    return grants_.emplace_back(memory_, CallMemory::Lane::kGateway, client);
+  }
+
+  simulation::Scheduler scheduler_;
+  simulation::SimulatedExecutor executor_{scheduler_, 1};
+  CallMemory memory_{executor_, {.pool_bytes = 64 * kMiB, .total_bytes = 128 * kMiB}};
+  std::list<MemoryGrant> grants_;
+};
+
+TEST_F(MemoryRulesTest, UntakenAnswersStopOnlyTheirOwnClient) {
+  constexpr base::ClientPath kSlow = {1, 1, 1};
+  Add(kSlow).guess() = AdmittedCall::kLeastGuess;
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(Add(kSlow).TryBegin(0));
+  int answered = 0;
+  for (MemoryGrant& call : grants_) {
+    const auto answer = [&] {
+      call.HoldAnswer(kMiB);
+      ++answered;
+    };
+    call.TryHold(4 * kMiB) ? answer() : call.Await(4 * kMiB, answer);
+  }
+  scheduler_.RunFor(1h);
+  EXPECT_NEAR(answered, 28, 4);
+  for (const base::ClientPath other : {base::ClientPath{2, 1, 1}, {1, 2, 1}, {1, 1, 2}}) {
+    for (const std::size_t bytes : {std::size_t{1000}, 20 * kMiB, 80 * kMiB}) {
+      EXPECT_TRUE(MemoryGrant(memory_, CallMemory::Lane::kGateway, other).TryBegin(bytes)) << bytes;
+      scheduler_.RunFor(1ms);
+    }
+  }
+  const int before = answered;
+  for (int i = 0; i < 10; ++i) grants_.pop_front();
+  scheduler_.RunFor(1ms);
+  EXPECT_NEAR(answered - before, 10, 4) << "the client goes on as it takes its answers";
+}
+
+TEST_F(MemoryRulesTest, TheLargestCallWaitsUntilThePoolHasShrunk) {
+  for (std::uint64_t host = 1; host <= 3; ++host) ASSERT_TRUE(Add({host, 1, 1}).TryBegin(20 * kMiB));
+  MemoryGrant largest(memory_, CallMemory::Lane::kGateway, {4, 1, 1});
+  ASSERT_FALSE(largest.TryBegin(120 * kMiB));
+  bool has_begun = false;
+  largest.AwaitBegin(120 * kMiB, [&] { has_begun = true; });
+  while (!grants_.empty()) {
+    scheduler_.RunFor(CallMemory::kIdleTime / 2);
+    EXPECT_FALSE(has_begun);
+    EXPECT_FALSE(MemoryGrant(memory_, CallMemory::Lane::kGateway, {5, 1, 1}).TryBegin(2 * kMiB));
+    EXPECT_TRUE(MemoryGrant(memory_, CallMemory::Lane::kGateway, {5, 1, 2}).TryBegin(kMiB));
+    grants_.pop_front();
+  }
+  scheduler_.RunFor(1ms);
+  EXPECT_TRUE(has_begun);
+}
+
+TEST_F(MemoryRulesTest, TheLargestCallDoesNotWaitForIdleCalls) {
+  ASSERT_TRUE(Add({1, 1, 1}).TryBegin(60 * kMiB));
+  bool has_begun = false;
+  Add({2, 1, 1}).AwaitBegin(120 * kMiB, [&] { has_begun = true; });
+  scheduler_.RunFor(CallMemory::kIdleTime + 1ms);
+  EXPECT_TRUE(has_begun);
 }
 
 }  // namespace

@@ -74,6 +74,22 @@ TEST(MemoryBudget, OneCallMayTakeHalfOfTheLimitIfThereIsOne) {
   EXPECT_EQ(MemoryBudget(configuration).reads(), 2U);
 }
 
+TEST(MemoryBudget, ListenersGetWhatTheOtherPartsLeave) {
+  const auto megabytes = [](std::size_t limit, const char* database) {
+    config::Configuration configuration;
+    configuration.container_memory_bytes = limit << 20;
+    configuration.validation.state_database = database;
+    delivery::DeliverServiceConfig listeners;
+    MemoryBudget(configuration).Fit(listeners);
+    return listeners.max_total_unsent_bytes >> 20;
+  };
+  EXPECT_EQ(megabytes(256, "goleveldb"), 256U - (128 + 8 + 32 + 8 + 32 + 12 + 4 + 4));
+  EXPECT_EQ(megabytes(256, "CouchDB"), 12U);
+  EXPECT_EQ(megabytes(1024, "goleveldb"), 1024U - (512 + 32 + 128 + 32 + 64 + 24 + 16 + 16));
+  EXPECT_EQ(megabytes(2048, "CouchDB"), 256U);
+  EXPECT_EQ(megabytes(0, "CouchDB"), 256U);
+}
+
 TEST(MemoryBudget, ShrinksQueuesAndDatabasesOnlyInASmallContainer) {
   config::Configuration configuration;
   node::NodeConfig node;

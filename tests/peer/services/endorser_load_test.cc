@@ -8,19 +8,14 @@
 #include "endorsement/admission.h"
 #include "services/client_path.h"
 #include "services/query_world.h"
+#include "simulation/transport.h"
 
 namespace grapevine::services {
 namespace {
 
 // Its Endorser service has admission control.
 struct BusyQueryWorld : QueryWorld {
-  BusyQueryWorld() {
-    endorser.reset();
-    endorser = std::make_unique<ProposalService>(
-        peer.environment(), peer.server(), channels,
-        EndorserIdentity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto},
-        ProposalServiceConfig{.admission = &admission});
-  }
+  BusyQueryWorld() { Serve({.admission = &admission}); }
   ~BusyQueryWorld() { endorser.reset(); }
 
   // Returns the path of another identity on the host of `connection`.
@@ -66,6 +61,61 @@ TEST(EndorserLoad, AProposalThatIsCancelledWhileItWaitsForItsTurnIsNotBegun) {
   const auto metrics = world.peer.metrics().Snapshot();
   EXPECT_EQ(metrics.at("endorser_proposals_received"), 1);
   EXPECT_EQ(metrics.at("grapevine_admission_memory_bytes"), 0);
+}
+
+// Its client never takes the response by itself.
+class UntakenCall final : public base::UnaryCall {
+ public:
+  struct Fate {
+    base::Task take;
+    bool is_cut_off = false;
+  };
+
+  UntakenCall(base::Bytes request, Fate& fate) : request_(std::move(request)), fate_(fate) {}
+
+  const base::Bytes& request() const override { return request_; }
+  const base::Metadata& metadata() const override { return metadata_; }
+  const base::PeerInfo& peer() const override { return peer_; }
+  void Respond(base::UnaryResult /*result*/) override {}
+  bool AwaitEnd(base::Task ended) override {
+    fate_.take = std::move(ended);
+    return true;
+  }
+  void CutOff() override { fate_.is_cut_off = true; }
+
+ private:
+  base::Bytes request_;
+  Fate& fate_;
+  base::Metadata metadata_;
+  base::PeerInfo peer_;
+};
+
+TEST(EndorserLoad, AnAnswerIsCountedUntilItIsTakenOrItsClientIsCutOff) {
+  constexpr std::size_t kBytes = std::size_t{640} << 10;
+  BusyQueryWorld world;
+  state::BlockChanges changes;
+  changes.updates["basic"].keys.Set("a", {.version = {3, 1}, .value = std::string(kBytes, 'x'), .metadata = {}});
+  world.chain.state.Apply(changes);
+  protos::SignedProposal proposal;
+  proposal.set_proposal_bytes(
+      world.ProposalOf({.chaincode = "_state", .arguments = {"Get", "basic", "a"}}, world.user));
+  proposal.set_signature(world.user.key.Sign(proposal.proposal_bytes()));
+  UntakenCall::Fate fates[2];
+  for (UntakenCall::Fate& fate : fates) {
+    (*world.peer.accepting().UnaryHandlerOf("/protos.Endorser/ProcessProposal"))(
+        std::make_unique<UntakenCall>(base::Bytes(proposal.SerializeAsString()), fate));
+  }
+  const auto held_after = [&](base::Duration time) {
+    world.world.scheduler().RunFor(time);
+    return static_cast<std::size_t>(world.peer.metrics().Snapshot().at("grapevine_admission_memory_bytes"));
+  };
+  const std::size_t both = held_after(5s);
+  ASSERT_GT(both, 2 * kBytes);
+  fates[0].take();
+  EXPECT_NEAR(static_cast<double>(held_after(30s)), static_cast<double>(both) / 2, 10);
+  EXPECT_EQ(held_after(30s), 0U);
+  EXPECT_FALSE(fates[0].is_cut_off);
+  EXPECT_TRUE(fates[1].is_cut_off);
 }
 
 }  // namespace

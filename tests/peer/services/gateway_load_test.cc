@@ -42,7 +42,7 @@ struct LoadedWorld : EndorseWorld {
   void RunFor(base::Duration time) { world.scheduler().RunFor(time); }
 
   endorsement::Admission admission{
-      peer.executor(), peer.metrics(), {.memory_bytes = 8 * endorsement::AdmittedCall::kFirstGuess}};
+      peer.executor(), peer.metrics(), {.memory_bytes = 6 * endorsement::CallMemory::kSmallCall}};
 };
 
 std::ptrdiff_t CountEnded(const LoadCalls& calls, StatusCode code) {

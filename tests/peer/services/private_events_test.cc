@@ -102,8 +102,8 @@ TEST(PrivateEvents, StalledListenersAtTheNewestBlockShareOneResponse) {
   world.channels.Close("mychannel");
 }
 
-TEST(PrivateEvents, TwoResponsesAreMadeAtATime) {
-  EventWorld world;
+TEST(PrivateEvents, FewResponsesAreMadeAtATime) {
+  EventWorld world({.max_private_encodings = 2});
   GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
   world.channels.Close("mychannel");
   world.private_blocks = &data;

@@ -37,11 +37,17 @@ struct QueryWorld : EventWorld {
                               msp::MspVersion::kV1_4_3, peer.executor().WallNow())
                 .value();
     crypto = std::make_unique<msp::MspMessageCrypto>(peer.environment(), *local);
+    Serve({});
+  }
+
+  void Serve(const ProposalServiceConfig& config) {
+    endorser.reset();
     endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(), channels,
                                                  EndorserIdentity{.msp = local->msp,
                                                                   .identity = local->serialized_identity,
                                                                   .crypto = *crypto,
-                                                                  .sign = msp::SignerOf(*local)});
+                                                                  .sign = msp::SignerOf(*local)},
+                                                 config);
   }
 
   std::string ProposalOf(const Question& question, const testnet::Member& signer) {

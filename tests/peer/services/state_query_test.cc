@@ -6,6 +6,7 @@
 
 #include "chaincode/definition.h"
 #include "crypto/hash.h"
+#include "endorsement/admission.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
 #include "peer/configuration.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"
@@ -88,9 +89,31 @@ TEST(StateQueries, TheHistoryOfAKey) {
               "historyComplete": false})"));
 }
 
+TEST(StateQueries, AnAnswerBeyondItsCallsMemoryIsBuiltAgainAndWhole) {
+  const std::string value(700'000, 'x');
+  for (const bool is_short : {false, true}) {
+    StateWorld world;
+    endorsement::Admission admission(world.peer.executor(), world.peer.metrics(),
+                                     {.memory_bytes = is_short ? 2U << 20 : 64U << 20});
+    world.Serve({.admission = &admission});
+    for (const char* key : {"k1", "k2", "k3"}) Put(world.chain.state, "large", key, value);
+    const std::size_t reads = world.chain.reads();
+    EXPECT_TRUE(world.Result("_state", {"Get", "large", "k1"}) == value);
+    EXPECT_EQ(world.chain.reads() - reads, 3U) << "the transaction id, and the value twice";
+    EXPECT_TRUE(world.Result("_state", {"Get", "large", "k2"}) == value);
+    EXPECT_EQ(world.chain.reads() - reads, 5U) << "the client's next call begins with that memory";
+    const json range = world.Read({"GetRange", "large", "", ""});
+    ASSERT_EQ(range["entries"].size(), 3U);
+    EXPECT_TRUE(range["entries"][2]["value"] == value);
+    EXPECT_FALSE(range.contains("next"));
+    world.endorser.reset();
+  }
+}
+
 TEST(StateQueries, FewAnswersAreBuiltAtATime) {
   constexpr std::size_t kCalls = 6;
   StateWorld world;
+  world.Serve({.max_reads = 2});
   const auto check = [&](const Question& question, std::size_t at_a_time) {
     SCOPED_TRACE(question.arguments[0]);
     protos::SignedProposal proposal;
@@ -118,10 +141,10 @@ TEST(StateQueries, FewAnswersAreBuiltAtATime) {
     world.Settle();
     EXPECT_EQ(answered, kCalls);
   };
-  check({.chaincode = "_state", .arguments = {"Get", "basic", "a"}}, 4);
-  check({.chaincode = "_state", .arguments = {"GetRange", "basic", "", ""}}, 1);
-  check({.chaincode = "_state", .arguments = {"GetHistory", "basic", "a"}}, 1);
-  check({.channel = "", .arguments = {"GetBlockByNumber", "mychannel", "1"}}, 4);
+  check({.chaincode = "_state", .arguments = {"Get", "basic", "a"}}, 2);
+  check({.chaincode = "_state", .arguments = {"GetRange", "basic", "", ""}}, 2);
+  check({.chaincode = "_state", .arguments = {"GetHistory", "basic", "a"}}, 2);
+  check({.channel = "", .arguments = {"GetBlockByNumber", "mychannel", "1"}}, 2);
   check({.channel = "", .arguments = {"GetChainInfo", "mychannel"}}, kCalls);
 }
 

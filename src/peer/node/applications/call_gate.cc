@@ -43,6 +43,8 @@ class CallGate::GatedCall final : public Call, public base::UnaryCall {
   const base::Metadata& metadata() const override { return call_->metadata(); }
   const base::PeerInfo& peer() const override { return call_->peer(); }
   bool is_cancelled() const override { return call_->is_cancelled(); }
+  bool AwaitEnd(base::Task ended) override { return call_->AwaitEnd(std::move(ended)); }
+  void CutOff() override { call_->CutOff(); }
   void Respond(base::UnaryResult result) override {
     if (std::exchange(is_answered_, true)) return;
     call_->Respond(std::move(result));

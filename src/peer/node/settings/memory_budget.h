@@ -27,13 +27,15 @@ class MemoryBudget {
   std::size_t largest_request() const { return total_ / 4; }
   // Returns the memory for the copies, results and responses of the calls in progress.
   std::size_t calls() const { return total_ / 4; }
-  // Returns what one call may take beside those: half of the peer's limit, or anything if it has none.
-  std::size_t largest_call() const { return largest_call_; }
+  // Returns what one call may take, and all calls together: half of the peer's limit, or anything if it has none.
+  std::size_t largest_call() const { return limit_ == SIZE_MAX ? limit_ : limit_ / 2; }
   // Returns how many reads of chaincodes may run at a time, because a value's size is known only when it has been
   // read. 0: as many as the workers take.
   std::size_t reads() const { return total_ < kUsualBytes ? std::max<std::size_t>(total_ / kBytesPerRead, 2) : 0; }
   // Returns the bound on a queue or cache that has `usual` bytes in a budget of kUsualBytes or more.
   std::size_t Fit(std::size_t usual) const { return total_ < kUsualBytes ? std::min(usual, total_ / 16) : usual; }
+  // Returns the bound on the validated identities, or on the windows of blocks, which usually have `usual` bytes.
+  std::size_t FitSmallCache(std::size_t usual) const { return std::min(usual, limit_ / 64); }
   // These set the bounds on the queues of blocks and private data.
   void Fit(NodeConfig& config) const;
   void Fit(delivery::DeliverServiceConfig& config) const;
@@ -43,8 +45,12 @@ class MemoryBudget {
  private:
   static constexpr std::size_t kBytesPerRead = std::size_t{128} << 20;
 
+  // Returns what the other parts leave of the limit.
+  std::size_t LeftForListeners() const;
+
   std::size_t total_;
-  std::size_t largest_call_;
+  std::size_t limit_;  // It is SIZE_MAX if the peer has none.
+  bool has_value_cache_;
   std::uint64_t storage_megabytes_;
 };
 

@@ -86,9 +86,9 @@ class EventSource : public delivery::RunSource {
 class PrivateEventSource final : public EventSource {
  public:
   PrivateEventSource(const base::Environment& environment, BlockResponses& responses, const std::string& name,
-                     committer::ChannelView& channel, PrivateBlocks& private_blocks)
+                     committer::ChannelView& channel, PrivateBlocks& private_blocks, Turns& encodings)
       : EventSource(environment, responses, name, channel, kPrivateMethod),
-        private_responses_(environment.executor, channel, private_blocks) {}
+        private_responses_(encodings, channel, private_blocks) {}
 
   base::Handle ReadResponses(const delivery::DeliverReader& reader, const delivery::WantedRun& wanted,
                              ResponsesDone done) override {
@@ -109,7 +109,8 @@ struct BlockEvents::Served {
       : blocks(service.environment_, service.responses_, name, view, kBlockMethod),
         filtered(service.environment_, service.responses_, name, view, kFilteredMethod) {
     if (private_blocks != nullptr)
-      with_private_data.emplace(service.environment_, service.responses_, name, view, *private_blocks);
+      with_private_data.emplace(service.environment_, service.responses_, name, view, *private_blocks,
+                                service.private_encodings_);
   }
 
   delivery::DeliverSource* SourceOf(const EventMethod& method) {
@@ -126,6 +127,7 @@ BlockEvents::BlockEvents(const base::Environment& environment, base::Server& ser
                          const FindPrivateBlocks& find_private_blocks, delivery::DeliverServiceConfig config)
     : environment_(environment),
       responses_(environment, kMaxKeptBytes),
+      private_encodings_(environment.executor, config.max_private_encodings),
       channels_(
           channels,
           [this, find_private_blocks](const std::string& name, committer::ChannelView& view) {

@@ -12,6 +12,7 @@
 #include "delivery/deliver_streams.h"
 #include "services/events/block_responses.h"
 #include "services/events/private_blocks.h"
+#include "services/turns.h"
 
 namespace grapevine::services {
 
@@ -41,6 +42,7 @@ class BlockEvents {
 
   base::Environment environment_;
   BlockResponses responses_;
+  Turns private_encodings_;
   committer::PerChannel<committer::ChannelView, Served> channels_;
   delivery::DeliverStreams streams_;
 };

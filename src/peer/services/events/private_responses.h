@@ -2,11 +2,9 @@
 // library.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <vector>
 
-#include "base/executor.h"
 #include "committer/channel_view.h"
 #include "services/done.h"
 #include "services/events/private_blocks.h"
@@ -17,9 +15,9 @@ namespace grapevine::services {
 // One channel. One executor. It must outlive the handles of its reads.
 class PrivateResponses {
  public:
-  // All borrowed.
-  PrivateResponses(base::Executor& executor, committer::ChannelView& channel, PrivateBlocks& blocks)
-      : channel_(channel), blocks_(blocks), turns_(executor, kMaxEncodings) {}
+  // All arguments are borrowed. A response is made in one of `turns`, which all channels share.
+  PrivateResponses(Turns& turns, committer::ChannelView& channel, PrivateBlocks& blocks)
+      : channel_(channel), blocks_(blocks), turns_(turns) {}
 
   // Reads the serialised protos.DeliverResponse with block `first`, and those of following blocks up to `last` whose
   // private data needs no wait. `done` runs as an event of its own; destroying the handle suppresses it.
@@ -27,9 +25,6 @@ class PrivateResponses {
                     Done<std::vector<base::Bytes>> done);
 
  private:
-  // The size of a response is known only when it is made, so only this many are made at a time.
-  static constexpr std::size_t kMaxEncodings = 2;
-
   struct Reading;
 
   void Begin(Reading& reading);
@@ -37,7 +32,7 @@ class PrivateResponses {
 
   committer::ChannelView& channel_;
   PrivateBlocks& blocks_;
-  Turns turns_;
+  Turns& turns_;
 };
 
 }  // namespace grapevine::services

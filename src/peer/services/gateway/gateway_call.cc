@@ -4,14 +4,9 @@
 #include <utility>
 
 #include "endorsement/admission.h"
+#include "services/answer_time.h"
 
 namespace grapevine::services {
-namespace {
-
-// A client that reads an answer at fewer bytes per second may be cut off.
-constexpr std::size_t kSlowestClient = 64UL << 10;
-
-}  // namespace
 
 GatewayCall::GatewayCall(base::Executor& executor, std::unique_ptr<base::Stream> stream, std::string client,
                          base::Duration finish_timeout, Owner owner)
@@ -66,11 +61,11 @@ void GatewayCall::Finish(base::UnaryResult result) {
   if (std::exchange(finished_, true)) return;
   if (auto observe = std::exchange(observe_, nullptr)) observe(result.status);
   task_.reset();  // An execution that goes on takes over the call's share now.
-  const std::chrono::seconds transfer(result.response.size() / kSlowestClient);
+  const base::Duration patience = TimeToTakeAnswer(finish_timeout_, result.response.size());
   if (admitted_ != nullptr) admitted_->Answered(result.response.size());
   if (result.status.ok()) stream_->Send(std::move(result.response));
   stream_->Finish(std::move(result.status));
-  cut_off_ = executor_.After(finish_timeout_ + transfer, [this] { End(); });
+  cut_off_ = executor_.After(patience, [this] { End(); });
   place_.Reset();
 }
 

@@ -11,6 +11,7 @@
 #include "endorsement/proposal.h"
 #include "endorsement/proposal_form.h"
 #include "endorsement/proposal_log.h"
+#include "services/answer_time.h"
 #include "services/client_path.h"
 
 namespace grapevine::services {
@@ -18,6 +19,9 @@ namespace grapevine::services {
 using endorsement::Purpose;
 
 namespace {
+
+// An answer up to this size fits into one frame, and is not worth a timer.
+constexpr std::size_t kUncountedAnswerBytes = std::size_t{16} << 10;
 
 Purpose PurposeOf(const base::UnaryCall& call) {
   const auto marks_evaluation = [](const auto& header) { return header.first == endorsement::kEvaluationHeader; };
@@ -50,7 +54,7 @@ ProposalService::ProposalService(const base::Environment& environment, base::Ser
       metrics_(environment.metrics),
       own_endorser_(chaincodes == nullptr ? MakeQueryEndorser(environment, channels, identity) : nullptr),
       endorser_(chaincodes == nullptr ? *own_endorser_ : *chaincodes),
-      system_(environment, endorser_, channels, std::move(identity.msp), control),
+      system_(environment, endorser_, channels, std::move(identity.msp), control, config.max_reads),
       places_(config.max_calls),
       method_(server.ServeUnary(ServedTo(base::Audience::kChannelPolicy, methods::kProcessProposal),
                                 [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
@@ -98,13 +102,23 @@ void ProposalService::Begin(std::uint64_t id) {
     running.answer = running.admitted->AwaitTurn([this, id] { Begin(id); });
     return;
   }
-  const auto respond = [this, id](base::UnaryResult result) {
-    const auto over = calls_.extract(id);
-    if (over.mapped().admitted != nullptr) over.mapped().admitted->Answered(0);
-    over.mapped().call->Respond(std::move(result));
-  };
+  const auto respond = [this, id](base::UnaryResult result) { Respond(id, std::move(result)); };
   running.answer = Start(running.call->request(), PurposeOf(*running.call), running.admitted, respond,
                          [&running] { return running.call->is_cancelled(); });
+}
+
+// A large answer counts against its client until it has left.
+void ProposalService::Respond(std::uint64_t id, base::UnaryResult result) {
+  auto over = calls_.extract(id);
+  Running& running = over.mapped();
+  const std::size_t bytes = result.response.size();
+  if (running.admitted != nullptr) running.admitted->Answered(bytes);
+  running.call->Respond(std::move(result));
+  if (bytes <= kUncountedAnswerBytes || !running.call->AwaitEnd([this, id] { calls_.erase(id); })) return;
+  running.place.Reset();
+  running.answer = executor_.After(TimeToTakeAnswer(config_.finish_timeout, bytes),
+                                   [this, id] { calls_.extract(id).mapped().call->CutOff(); });
+  calls_.insert(std::move(over));
 }
 
 base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluation,

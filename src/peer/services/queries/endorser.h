@@ -1,6 +1,7 @@
 // Serves /protos.Endorser/ProcessProposal: hands the proposals of clients and of the gateway to the endorser.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -33,6 +34,9 @@ struct ProposalServiceConfig {
   std::size_t max_calls = base::ServiceLimits().endorser;
   bool mutual_tls = true;                       // clients are told apart by their certificates, else by their hosts
   endorsement::Admission* admission = nullptr;  // borrowed; null: proposals begin at once
+  // A client that does not take its answer is cut off after this time, for a large one later.
+  base::Duration finish_timeout = std::chrono::seconds(30);
+  std::size_t max_reads = 0;  // reads of `qscc` and `_state` that run at a time; 0: as many as the workers take
 };
 
 // The peer that answers.
@@ -68,11 +72,12 @@ class ProposalService final : public LocalQueries {
     base::Handle place;
     std::unique_ptr<base::UnaryCall> call;
     std::shared_ptr<endorsement::AdmittedCall> admitted;  // null without admission control
-    base::Handle answer;
+    base::Handle answer;                                  // After the answer, it is the timer that cuts the client off.
   };
 
   void Serve(std::unique_ptr<base::UnaryCall> call);
   void Begin(std::uint64_t id);
+  void Respond(std::uint64_t id, base::UnaryResult result);
   base::Handle Start(base::Bytes signed_proposal, endorsement::Purpose purpose,
                      const std::weak_ptr<endorsement::AdmittedCall>& call,
                      std::move_only_function<void(base::UnaryResult)> done, std::function<bool()> is_cancelled);

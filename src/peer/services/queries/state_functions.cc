@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "committer/key_history.h"
 #include "endorsement/invocable.h"
 #include "services/queries/direct_query.h"
 #include "validation/system_chaincodes.h"
@@ -34,6 +35,12 @@ json DescribeVersion(const state::Version& version) {
 // Keys are text, or the world state would not have them.
 std::string Serialize(const json& answer) { return answer.dump(-1, ' ', false, json::error_handler_t::replace); }
 
+// Returns an empty payload in the place of the answer.
+std::string AskForRoom(endorsement::AnswerRoom& room, std::size_t bytes) {
+  room.needed_bytes = bytes;
+  return {};
+}
+
 // The value itself, as the chaincode sees it; empty if there is no such key.
 Result<std::string> GetValue(const StateCall& question) {
   GRAPEVINE_ASSIGN(auto&& value, question.state.Get(question.arguments[0], question.arguments[1]));
@@ -52,23 +59,25 @@ Result<std::string> GetRange(const StateCall& question) {
                    arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries));
   json entries = json::array();
   json next;
+  std::size_t count = 0;
   std::size_t bytes = 0;
-  const auto scanned = question.state.Scan(arguments[0], arguments[1], arguments[2],
-                                           [&](base::ByteView key, const state::StoredValue& value) {
-                                             if (entries.size() == limit || bytes > kMaxEntryBytes) {
-                                               next = key;
-                                               return false;
-                                             }
-                                             bytes += key.size() + value.value.size();
-                                             json entry = DescribeVersion(value.version);
-                                             entry["key"] = key;
-                                             AddStateValue(value.value, entry);
-                                             if (!value.metadata.empty())
-                                               entry["metadataBase64"] = base::EncodePaddedBase64(value.metadata);
-                                             entries.push_back(std::move(entry));
-                                             return true;
-                                           });
-  if (!scanned) return std::unexpected(scanned.error());
+  const auto add = [&](base::ByteView key, const state::StoredValue& value) {
+    if (count == limit || bytes > kMaxEntryBytes) {
+      next = key;
+      return false;
+    }
+    ++count;
+    bytes += key.size() + value.value.size();
+    if (bytes > question.room.bytes) return true;  // The rest is only measured.
+    json entry = DescribeVersion(value.version);
+    entry["key"] = key;
+    AddStateValue(value.value, entry);
+    if (!value.metadata.empty()) entry["metadataBase64"] = base::EncodePaddedBase64(value.metadata);
+    entries.push_back(std::move(entry));
+    return true;
+  };
+  GRAPEVINE_TRY(question.state.Scan(arguments[0], arguments[1], arguments[2], add));
+  if (bytes > question.room.bytes) return AskForRoom(question.room, bytes);
   json answer = {{"entries", std::move(entries)}};
   if (!next.is_null()) answer["next"] = std::move(next);
   return Serialize(answer);
@@ -76,9 +85,13 @@ Result<std::string> GetRange(const StateCall& question) {
 
 // Each value is freed as soon as it is in the answer, so that a large history is in memory only once.
 Result<std::string> GetHistory(const StateCall& question) {
-  GRAPEVINE_ASSIGN(auto&& history, question.state.ReadHistory(question.arguments[0], question.arguments[1]));
+  const committer::KeyHistoryLimits usual;
+  const committer::KeyHistoryLimits limits{.max_value_bytes = std::min(usual.max_value_bytes, question.room.bytes)};
+  GRAPEVINE_ASSIGN(auto&& history,
+                   committer::ReadKeyHistory(question.state, question.arguments[0], question.arguments[1], limits));
   std::size_t bytes = 0;
   for (const validation::KeyChange& change : history.changes) bytes += change.value ? change.value->size() : 0;
+  if (bytes > question.room.bytes) return AskForRoom(question.room, bytes);
   std::string answer = R"({"history":[)";
   answer.reserve(bytes + bytes / 2);  // Base64 takes a third more.
   for (validation::KeyChange& change : history.changes) {

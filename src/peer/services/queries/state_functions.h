@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "committer/state_view.h"
 #include "endorsement/package_indexes.h"
+#include "endorsement/system_chaincode.h"
 
 namespace grapevine::services {
 
@@ -17,7 +18,8 @@ inline constexpr char kRichQueryFunction[] = "Query";
 
 struct StateCall {
   const committer::StateView& state;
-  const std::vector<std::string>& arguments;                     // behind the function
+  const std::vector<std::string>& arguments;  // behind the function
+  endorsement::AnswerRoom& room;  // A range or a history ends early, and sets what it needs, if it does not fit.
   std::shared_ptr<const endorsement::PackageIndexes> indexes{};  // for a rich query
 };
 

@@ -27,32 +27,6 @@ namespace {
 // More rich queries of `_state` at a time are refused, so that they leave workers for other proposals.
 constexpr int kMaxRichStateQueries = 2;
 
-// A call is granted memory for its answer only when that is built. So a channel builds only a few answers of each kind
-// at a time, and the other queries wait.
-struct AnswerKind {
-  std::size_t max_builds;
-};
-constexpr AnswerKind kValueOrBlockAnswer{4};
-constexpr AnswerKind kRangeAnswer{1};
-constexpr AnswerKind kHistoryAnswer{1};
-
-// Returns null for a function whose answers are always small, or that has its own limit.
-const AnswerKind* FindAnswerKind(const std::string& function) {
-  if (function == "GetChainInfo" || function == kRichQueryFunction) return nullptr;
-  if (function == "GetRange") return &kRangeAnswer;
-  return function == "GetHistory" ? &kHistoryAnswer : &kValueOrBlockAnswer;
-}
-
-// Returns the channel's turns for the answers of `function`, or null if these need none.
-std::shared_ptr<Turns> FindAnswerTurns(base::Executor& executor, committer::ChannelView& channel,
-                                       const std::string& function) {
-  const AnswerKind* const kind = FindAnswerKind(function);
-  if (kind == nullptr) return nullptr;
-  std::shared_ptr<void>& turns = channel.states()[kind];
-  if (turns == nullptr) turns = std::make_shared<Turns>(executor, kind->max_builds);
-  return std::static_pointer_cast<Turns>(turns);
-}
-
 // The endorser simulates `_lifecycle` itself.
 bool NeedsNoSimulation(base::ByteView name) {
   return endorsement::IsSystemChaincode(name) && name != validation::kLifecycleNamespace;
@@ -66,6 +40,12 @@ std::string Printable(std::string text) {
 
 protos::Response ResponseOf(Result<std::string> payload) {
   return payload ? endorsement::SuccessResponse(std::move(*payload)) : ErrorResponse(payload.error().message);
+}
+
+// Drops an answer that is too large on the worker, so that no such answers pile up before the event loop.
+protos::Response ResponseWithin(endorsement::AnswerRoom& room, Result<std::string> payload) {
+  if (payload && payload->size() > room.bytes) room.needed_bytes = payload->size();
+  return room.needed_bytes > 0 ? protos::Response() : ResponseOf(std::move(payload));
 }
 
 // The configuration may be another one than that of the proposal's channel. It runs on a worker.
@@ -158,8 +138,14 @@ class SystemChaincodes::Reading {
 };
 
 SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
-                                   const committer::ChannelViews& channels, msp::MspPtr own, ChannelControl* control)
-    : environment_(environment), endorser_(endorser), channels_(channels), own_(std::move(own)), control_(control) {
+                                   const committer::ChannelViews& channels, msp::MspPtr own, ChannelControl* control,
+                                   std::size_t max_reads)
+    : environment_(environment),
+      endorser_(endorser),
+      channels_(channels),
+      own_(std::move(own)),
+      control_(control),
+      reads_(max_reads == 0 ? nullptr : std::make_shared<Turns>(environment.executor, max_reads)) {
   for (const validation::SystemName& system : validation::kSystemNames) {
     if (NeedsNoSimulation(system.name)) endorser_.AddSystemChaincode(std::string(system.name), *this);
   }
@@ -179,11 +165,11 @@ std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& 
 }
 
 // The checks come in the order in which Fabric's peers make them.
-base::Handle SystemChaincodes::Invoke(const endorsement::Proposal& proposal, Respond done) {
+base::Handle SystemChaincodes::Invoke(const endorsement::Proposal& proposal, Room room, Respond done) {
   const auto& arguments = proposal.input.args();
   const std::string function = arguments.empty() ? "" : Printable(arguments[0]);
   const bool is_cscc = proposal.chaincode == "cscc";
-  if (!is_cscc && proposal.chaincode != "qscc") return AskState(proposal, function, std::move(done));
+  if (!is_cscc && proposal.chaincode != "qscc") return AskState(proposal, function, std::move(room), std::move(done));
   const ChannelChange* const change = is_cscc ? FindChannelChange(function) : nullptr;
   const bool lists_channels = is_cscc && function == "GetChannels";
   if (arguments.size() < 2 && !lists_channels && (change == nullptr || change->check != nullptr)) {
@@ -195,11 +181,11 @@ base::Handle SystemChaincodes::Invoke(const endorsement::Proposal& proposal, Res
   }
   if (lists_channels) return ListChannels(proposal, std::move(done));
   return change != nullptr ? ChangeChannels(proposal, *change, std::move(done))
-                           : AskChannel(proposal, function, std::move(done));
+                           : AskChannel(proposal, function, std::move(room), std::move(done));
 }
 
 // The channel of the header counts: the chaincodes that are asked about live in it.
-base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, const std::string& function,
+base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, const std::string& function, Room room,
                                         Respond done) {
   const StateFunction* const query = FindStateFunction(proposal.chaincode, function);
   if (query == nullptr) {
@@ -224,20 +210,22 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
     indexes = endorser_.FindIndexes(proposal.channel, arguments[0]);
   }
   return Reading::Start(
-      channels_, proposal.channel, /*needs_current=*/true,
-      FindAnswerTurns(environment_.executor, *channels_.Find(proposal.channel), function),
-      [query, indexes, slot, arguments = std::move(arguments), request = proposal.request](
+      channels_, proposal.channel, /*needs_current=*/true, slot == nullptr ? reads_ : nullptr,
+      [query, indexes, slot, room = std::move(room), arguments = std::move(arguments), request = proposal.request](
           const committer::StateView& state, const msp::ChannelConfig& config, std::uint64_t) {
         if (const auto allowed = CheckReadAccess(config, query->resource, request); !allowed) {
           return ErrorResponse("Failed to authorize invocation due to failed ACL check: " + allowed.error().message);
         }
-        return ResponseOf(query->answer({.state = state, .arguments = arguments, .indexes = indexes}));
+        Result<std::string> answer =
+            query->answer({.state = state, .arguments = arguments, .room = *room, .indexes = indexes});
+        // Few rich queries run at a time, and their answers are small, so they are not worth a second search.
+        return slot != nullptr ? ResponseOf(std::move(answer)) : ResponseWithin(*room, std::move(answer));
       },
       std::move(done));
 }
 
 // The channel of the arguments counts, not the header's.
-base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal, const std::string& function,
+base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal, const std::string& function, Room room,
                                           Respond done) {
   const auto& arguments = proposal.input.args();
   const bool is_qscc = proposal.chaincode == "qscc";
@@ -263,17 +251,17 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   // A new ledger may lack a block or a transaction that this peer has reported before.
   const std::string too_early = channel->first_catch_up() ? channel->NotCurrent().message : "";
   return Reading::Start(
-      channels_, arguments[1], needs_current, FindAnswerTurns(environment_.executor, *channel, function),
-      [query, resource, denied, is_qscc, too_early, argument = arguments.size() > 2 ? arguments[2] : "",
-       request = proposal.request](const committer::StateView& state, const msp::ChannelConfig& config,
-                                   std::uint64_t number) {
+      channels_, arguments[1], needs_current, function == "GetChainInfo" ? nullptr : reads_,
+      [query, room = std::move(room), resource, denied, is_qscc, too_early,
+       argument = arguments.size() > 2 ? arguments[2] : "", request = proposal.request](
+          const committer::StateView& state, const msp::ChannelConfig& config, std::uint64_t number) {
         const auto allowed = CheckReadAccess(config, resource, request);
         if (!allowed)
           return ErrorResponse(denied + (is_qscc ? "[" + allowed.error().message + "]" : allowed.error().message));
         Result<std::string> answer = query({.state = state, .argument = argument, .config_number = number});
         if (!answer && answer.error().code == base::ErrorCode::kNotFound && !too_early.empty())
           return ErrorResponse(too_early, kUnavailable);
-        return ResponseOf(std::move(answer));
+        return ResponseWithin(*room, std::move(answer));
       },
       std::move(done));
 }
