@@ -113,7 +113,7 @@ void Print(std::ostream& out, const std::string& folder, const AuditReport& repo
                        report.unfinished_bytes);
   }
   if (report.verdicts_differ) {
-    out << "  the verdicts differ, and either may be wrong: see docs/operate/disputes.md#agreement-with-other-peers\n"
+    out << "  the verdicts differ, and either may be wrong: see docs/operate/disputes.md#recovering-from-a-difference\n"
         << fmt::format("  by this program's rules: {}\n", report.difference);
   } else if (!report.difference.empty()) {
     out << fmt::format("  WRONG: {}\n", report.difference);
@@ -222,7 +222,7 @@ int RunLedgerAudit(const LedgerOptions& options, std::ostream& out, std::ostream
   AuditOptions audit;
   audit.database = options.couchdb ? state::StateDatabase::kCouchDb : state::StateDatabase::kLevelDb;
   if (!options.genesis.empty()) {
-    auto genesis = runtime::ReadFile(options.genesis, "the genesis block");
+    auto genesis = runtime::ReadFile(options.genesis, "the genesis block", runtime::kConfigurationMessage);
     if (!genesis) {
       err << "Error: " << genesis.error().message << "\n";
       return 1;

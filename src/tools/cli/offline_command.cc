@@ -108,7 +108,8 @@ std::vector<OfflineCommand> OfflineCommands() {
       {"rebuild-dbs", "Remove the world states and indexes of a stopped peer; its next start rebuilds them", false,
        [](DataFolder& data, const OfflineOptions& options) { return data.RemoveDatabases(options.changing); },
        "The databases are rebuilt at the next start"},
-      {"upgrade-dbs", "Does nothing; exists for scripts. Every release opens the data of earlier ones", false,
+      {"upgrade-dbs", "Fails as Fabric's does for current data, because every release opens the data of earlier ones",
+       false,
        [](DataFolder&, const OfflineOptions&) -> Result<void> {
          return Fail(ErrorCode::kInvalid, "the data format is already up to date. No upgrade is required");
        },
