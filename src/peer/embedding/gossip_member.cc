@@ -111,7 +111,8 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
                      .log = {options_.log != nullptr ? options_.log : &standard_error_, "gossip"}} {}
 
   base::Result<void> Start(base::IoLoop& loop) {
-    GRAPEVINE_ASSIGN(const auto& block, runtime::ReadFile(options_.config_block_file, "the configuration block"));
+    GRAPEVINE_ASSIGN(const auto& block, runtime::ReadFile(options_.config_block_file, "the configuration block",
+                                                          runtime::kConfigurationMessage));
     GRAPEVINE_TRY(LoadIdentity());
     GRAPEVINE_TRY(Listen(loop));
     StartGossip();
@@ -184,8 +185,8 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   // Connections use mutual TLS, and trust the authorities of the current configuration.
   base::Result<void> Listen(base::IoLoop& loop) {
     const std::string folder = options_.peer_folder + "/tls";
-    GRAPEVINE_ASSIGN(const auto& certificate, runtime::ReadFile(folder + "/server.crt", "the TLS certificate"));
-    GRAPEVINE_ASSIGN(const auto& key, runtime::ReadFile(folder + "/server.key", "the TLS key"));
+    GRAPEVINE_ASSIGN(const auto& certificate, runtime::ReadTextFile(folder + "/server.crt", "the TLS certificate"));
+    GRAPEVINE_ASSIGN(const auto& key, runtime::ReadTextFile(folder + "/server.key", "the TLS key"));
     const auto tls = rpc::TlsIdentity::FromPem(certificate, key);
     if (!tls) return base::Wrap(tls.error(), "'{}'", folder);
     const auto identity = [own = *tls] { return own; };

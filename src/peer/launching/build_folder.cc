@@ -191,7 +191,7 @@ Result<void> ProtectFile(const std::string& path) {
 
 Result<FinishedBuild> FindBuild(const std::string& folder, const std::string& package_id) {
   const fs::path build = fs::path(folder) / "builds" / FileNameOf(package_id);
-  const auto text = ReadFile(build / kInfoFile, "the build information");
+  const auto text = ReadTextFile(build / kInfoFile, "the build information");
   if (!text) return Fail(ErrorCode::kNotFound, "{}", text.error().message);
   const json info = json::parse(*text, nullptr, false);
   const auto name = info.is_object() ? info.find("builder_name") : info.end();
@@ -199,7 +199,7 @@ Result<FinishedBuild> FindBuild(const std::string& folder, const std::string& pa
     return Fail(ErrorCode::kNotFound, "'{}' does not say which builder built it", (build / kInfoFile).string());
   }
   FinishedBuild found{.builder = name->get<std::string>(), .folder = build.string(), .connection = {}};
-  auto connection = ReadFile(build / kConnectionFile, "the connection file");
+  auto connection = ReadTextFile(build / kConnectionFile, "the connection file");
   // A damaged build counts as missing. ParseConnection also takes other encodings than UTF-8.
   if (connection && !json::accept(*connection) && !chaincode::ParseConnection(*connection, {})) {
     return Fail(ErrorCode::kNotFound, "'{}' is not JSON", (build / kConnectionFile).string());

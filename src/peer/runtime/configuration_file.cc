@@ -182,14 +182,14 @@ void ChooseDataFolder(config::Configuration& configuration) {
 }
 
 base::Result<config::SettingInputs> ReadSettingInputs(const std::string& file, const ProcessEnvironment& process) {
-  GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(ReadFile(file, "the configuration")));
+  GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(ReadTextFile(file, "the configuration")));
   auto values = config::ReadCoreYaml(text);
   if (!values) return base::Wrap(values.error(), "'{}'", file);
   config::SettingInputs inputs{.file = std::move(*values), .environment = process};
   std::error_code error;
   if (fs::equivalent(fs::absolute(file, error).parent_path(), kServiceFolder, error)) {
     // Commands see the variables that the service sees.
-    if (const auto variables = ReadFile(kServiceVariables, "the service's variables")) {
+    if (const auto variables = ReadTextFile(kServiceVariables, "the service's variables")) {
       inputs.environment.merge(config::ReadEnvironmentFile(*variables));
     }
   }

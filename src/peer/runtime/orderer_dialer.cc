@@ -26,7 +26,7 @@ Result<std::string> ReadSystemRoots() {
   std::vector<std::string> paths(kSystemRoots.begin(), kSystemRoots.end());
   if (const char* named = std::getenv("SSL_CERT_FILE"); named != nullptr) paths = {named};
   for (const std::string& path : paths) {
-    if (auto content = ReadFile(path, "the roots"); content && !content->empty()) return content;
+    if (auto content = ReadTextFile(path, "the roots"); content && !content->empty()) return content;
   }
   return Fail(ErrorCode::kNotFound,
               "the channel's configuration names no TLS CA of its orderers, and this system has none either: '{}' "

@@ -176,7 +176,7 @@ class Reader {
         continue;
       }
       std::string problem;
-      auto text = encoding::DecodeFile(ReadFile(entry.ca_certs_file, "caCertsFile"));
+      auto text = encoding::DecodeFile(ReadTextFile(entry.ca_certs_file, "caCertsFile"));
       if (!text) {
         problem = text.error().message;
       } else if (const auto trust = rpc::TlsTrust::FromPem({*text}); !trust) {
@@ -252,7 +252,7 @@ class Reader {
       Error(key, path, "TLS is on, and so " + purpose + " is needed", "name the file");
       return std::nullopt;
     }
-    auto text = ReadFile(path, purpose);
+    auto text = ReadTextFile(path, purpose);
     if (text) return encoding::DecodeText(std::move(*text));
     Error(key, path, text.error().message, "it must be " + wanted);
     return std::nullopt;

@@ -155,19 +155,23 @@ std::vector<PeerCertificate> CertificatesOf(const msp::LocalMsp& local, const Pe
 }
 
 // Reading a pipe or a device might never end.
-Result<std::string> ReadDeclaredFile(const std::string& path, const std::string& purpose) {
+Result<std::string> ReadDeclaredFile(const std::string& path, const std::string& purpose, const FileBound& bound) {
   std::error_code error;
-  if (!std::filesystem::is_other(path, error)) return ReadFile(path, purpose);
+  if (!std::filesystem::is_other(path, error)) return ReadFile(path, purpose, bound);
   return Fail(ErrorCode::kInvalid, "{} '{}' is not a regular file", purpose, path);
+}
+
+Result<std::string> ReadDeclaredBlock(const std::string& path, const std::string& purpose) {
+  return ReadDeclaredFile(path, purpose, kConfigurationMessage);
 }
 
 Result<std::string> ReadDeclaredPackage(const config::DeclaredChaincode& declared) {
   return declared.package.empty() ? MakeServicePackage(declared.label, declared.address)
-                                  : ReadDeclaredFile(declared.package, "the package");
+                                  : ReadDeclaredFile(declared.package, "the package", kAnyFile);
 }
 
 Result<std::string> ReadDeclaredAuthorities(const std::string& path) {
-  GRAPEVINE_ASSIGN(auto&& content, ReadDeclaredFile(path, "caCertsFile"));
+  GRAPEVINE_ASSIGN(auto&& content, ReadDeclaredFile(path, "caCertsFile", kTextFile));
   const std::vector<std::string> texts = {encoding::DecodeText(std::move(content))};
   if (const auto trust = rpc::TlsTrust::FromPem(texts); !trust)
     return base::Wrap(trust.error(), "caCertsFile '{}'", path);
@@ -477,7 +481,7 @@ Result<void> RealPeer::StartNode() {
                   .orderers = *orderers_,
                   .make_signer = make_signer,
                   .packages = &chaincode_host_->packages(),
-                  .read_file = ReadDeclaredFile,
+                  .read_file = ReadDeclaredBlock,
                   .read_package = ReadDeclaredPackage,
                   .read_authorities = ReadDeclaredAuthorities});
   return {};

@@ -19,7 +19,7 @@ using base::Result;
 namespace {
 
 Result<EndOfTables> ReadEndOfTables(const std::string& folder) {
-  const auto current = ReadFile(folder + "/CURRENT", "the file");
+  const auto current = ReadTextFile(folder + "/CURRENT", "the file");
   if (!current && current.error().code == ErrorCode::kNotFound) return EndOfTables();
   const auto manifest =
       current ? ReadFile(folder + "/" + current->substr(0, current->find('\n')), "the manifest") : current;

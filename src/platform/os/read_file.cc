@@ -1,17 +1,20 @@
 #include "os/read_file.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdint>
-#include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
+
+#include "base/handle.h"
 
 namespace grapevine::runtime {
 
@@ -20,7 +23,7 @@ using base::ErrorCode;
 
 namespace {
 
-constexpr std::uintmax_t kMaxTextFile = 64 << 20;  // far above the longest revocation list
+constexpr std::size_t kReadBytes = std::size_t{32} << 10;
 constexpr const char* kMspConfigFile = "config.yaml";
 
 // Nothing if the path leads to no file. What cannot be looked at is an error when it is read.
@@ -28,11 +31,7 @@ std::optional<base::Result<std::string>> ReadTextIfFile(const fs::path& path) {
   std::error_code error;
   const auto type = fs::status(path, error).type();
   if (type != fs::file_type::regular && type != fs::file_type::none) return std::nullopt;
-  if (const auto size = fs::file_size(path, error); !error && size > kMaxTextFile) {
-    return base::Fail(ErrorCode::kExhausted, "'{}' is too long for a certificate or key: {} bytes", path.string(),
-                      size);
-  }
-  return ReadFile(path.string(), "MSP file");
+  return ReadTextFile(path.string(), "MSP file");
 }
 
 // What config.yaml names and the subfolders do not have.
@@ -63,25 +62,40 @@ void AddBrokenLinks(const fs::path& folder, std::vector<UnreadFile>& unread) {
 
 }  // namespace
 
-base::Result<std::string> ReadFile(const std::string& path, const std::string& purpose) {
+std::expected<std::string, int> ReadToEnd(int descriptor, const FileBound& bound) {
+  std::string content;
+  if (struct stat status{}; fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode)) {
+    if (std::cmp_greater(status.st_size, bound.max_bytes)) return std::unexpected(EFBIG);
+    content.reserve(static_cast<std::size_t>(status.st_size));
+  }
+  std::array<char, kReadBytes> part{};
+  while (const ssize_t size = read(descriptor, part.data(), part.size())) {
+    if (size < 0 && errno == EINTR) continue;
+    if (size < 0) return std::unexpected(errno);
+    if (content.size() + static_cast<std::size_t>(size) > bound.max_bytes) return std::unexpected(EFBIG);
+    content.append(part.data(), static_cast<std::size_t>(size));
+  }
+  return content;
+}
+
+base::Result<std::string> ReadFile(const std::string& path, const std::string& purpose, const FileBound& bound) {
   std::error_code error;
   if (fs::is_directory(path, error)) {
     return base::Fail(ErrorCode::kIo, "{} '{}' is a folder; a file is wanted{}", purpose, path,
                       fs::is_empty(path, error) ? " (docker makes a folder where the file to mount is missing)" : "");
   }
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
+  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) {
     const auto code = errno == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo;
     return base::Fail(code, "cannot read {} '{}': {}", purpose, path, std::strerror(errno));
   }
-  // A stream iterator would throw on a read error, whereas read() sets the stream's state.
-  std::string content;
-  for (std::array<char, BUFSIZ> buffer{}; file;) {
-    file.read(buffer.data(), buffer.size());
-    content.append(buffer.data(), static_cast<std::size_t>(file.gcount()));
-  }
-  if (file.bad()) return base::Fail(ErrorCode::kIo, "cannot read {} '{}': {}", purpose, path, std::strerror(errno));
-  return content;
+  const base::Handle closing([file] { close(file); });
+  auto content = ReadToEnd(file, bound);
+  if (content) return std::move(*content);
+  if (content.error() != EFBIG)
+    return base::Fail(ErrorCode::kIo, "cannot read {} '{}': {}", purpose, path, std::strerror(content.error()));
+  return base::Fail(ErrorCode::kExhausted, "{} '{}' is too long: the limit for {} is {} MiB", purpose, path, bound.kind,
+                    (bound.max_bytes + 1) >> 20);
 }
 
 base::Result<std::vector<std::string>> ListFolder(const std::string& folder) {

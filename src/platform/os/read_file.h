@@ -1,6 +1,8 @@
 // Reads whole files, for start-up and for commands. The functions block on the disk, and may be called on any thread.
 #pragma once
 
+#include <cstddef>
+#include <expected>
 #include <map>
 #include <string>
 #include <vector>
@@ -10,8 +12,29 @@
 
 namespace grapevine::runtime {
 
-// A regular file, whole. The message of an error names `purpose` and the path; kNotFound if there is no such file.
-base::Result<std::string> ReadFile(const std::string& path, const std::string& purpose);
+// A kind of file, and the size from which a file is not of that kind.
+struct FileBound {
+  std::size_t max_bytes;
+  const char* kind;  // for the error, in the plural
+};
+// This covers configurations, certificates, keys and sources. The longest revocation lists have a tenth of it.
+inline constexpr FileBound kTextFile{std::size_t{64} << 20, "text files"};
+// Fabric's orderers take no message above 100 MiB unless their limit is raised.
+inline constexpr FileBound kConfigurationMessage{std::size_t{128} << 20, "configuration blocks and updates"};
+// This covers packages and other blocks. A protobuf message cannot be longer.
+inline constexpr FileBound kAnyFile{(std::size_t{2} << 30) - 1, "files"};
+
+// Reads a file, a pipe or a device to its end, and never holds more than the bound. A regular file that is too long is
+// not read at all. The error is a value of errno, which is EFBIG for the bound.
+std::expected<std::string, int> ReadToEnd(int descriptor, const FileBound& bound);
+
+// Reads a whole file likewise. The message of an error names `purpose` and the path. It fails with kNotFound if there
+// is no such file, and with kExhausted beyond the bound.
+base::Result<std::string> ReadFile(const std::string& path, const std::string& purpose,
+                                   const FileBound& bound = kAnyFile);
+inline base::Result<std::string> ReadTextFile(const std::string& path, const std::string& purpose) {
+  return ReadFile(path, purpose, kTextFile);
+}
 
 // Paths of what is in a folder, sorted. kNotFound if it does not exist.
 base::Result<std::vector<std::string>> ListFolder(const std::string& folder);

@@ -210,7 +210,7 @@ void ExplainDevCall(const DevLayout& network, const std::string& id, Result<void
 // Returns what BuildGate says of the chaincodes.
 json ReadDevBuilds(const std::optional<DevLayout>& network) {
   if (!network) return json::object();
-  const json builds = json::parse(runtime::ReadFile(network->builds(), "builds").value_or(""), nullptr, false);
+  const json builds = json::parse(runtime::ReadTextFile(network->builds(), "builds").value_or(""), nullptr, false);
   return builds.is_object() ? builds : json::object();
 }
 

@@ -45,7 +45,8 @@ Result<json> OrderJoin(ChannelOptions options) {
     return base::Fail(base::ErrorCode::kInvalid,
                       "name the channel's genesis block with -b, or a snapshot with --snapshot");
   }
-  GRAPEVINE_ASSIGN(const auto& block, runtime::ReadFile(options.block, "the channel's genesis or configuration block"));
+  GRAPEVINE_ASSIGN(const auto& block, runtime::ReadFile(options.block, "the channel's genesis or configuration block",
+                                                        runtime::kConfigurationMessage));
   return CallNode(options.target, kAdminJoin, block);
 }
 

@@ -67,7 +67,7 @@ ClientProfile WithConnectionProfile(const ClientArguments& arguments, const base
 
 Result<ClientProfile> ProfileOfOptions(const ClientArguments& arguments) {
   if (arguments.connection_profile.empty()) return arguments.given;
-  GRAPEVINE_ASSIGN(const auto& text, runtime::ReadFile(arguments.connection_profile, "the connection profile"));
+  GRAPEVINE_ASSIGN(const auto& text, runtime::ReadTextFile(arguments.connection_profile, "the connection profile"));
   return project::ReadYaml(text, arguments.connection_profile, std::bind_front(WithConnectionProfile, arguments));
 }
 
@@ -288,7 +288,7 @@ std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profi
   const auto list = [](const base::YamlNode& root) {
     return root["organizations"][root["client"]["organization"].Text()]["peers"].Texts();
   };
-  const std::string text = runtime::ReadFile(connection_profile, "the connection profile").value_or("");
+  const std::string text = runtime::ReadTextFile(connection_profile, "the connection profile").value_or("");
   return project::ReadYaml(text, connection_profile, list).value_or(std::vector<std::string>());
 }
 

@@ -39,7 +39,7 @@ base::Result<std::string> ReadProjectFile(const std::filesystem::path& root, con
     return base::Fail(base::ErrorCode::kInvalid, "{}: is larger than {} MB; is it the right file?", path,
                       kMaxYamlBytes >> 20);
   }
-  auto text = encoding::DecodeFile(runtime::ReadFile(root / path, "a file of the project"));
+  auto text = encoding::DecodeFile(runtime::ReadTextFile(root / path, "a file of the project"));
   if (text && base::HasOnlyCarriageReturns(*text)) {
     return base::Fail(base::ErrorCode::kInvalid, "{}: {}", path, base::kOnlyCarriageReturns);
   }

@@ -15,9 +15,10 @@ namespace {
 
 // Adds the TLS files in the node's folder. Messages call them `whose` TLS certificate and key.
 base::Result<NodeFiles> WithTls(NodeFiles node, const std::string& whose) {
-  GRAPEVINE_ASSIGN(auto&& certificate, runtime::ReadFile(node.folder + "/tls/server.crt", whose + " TLS certificate"));
+  GRAPEVINE_ASSIGN(auto&& certificate,
+                   runtime::ReadTextFile(node.folder + "/tls/server.crt", whose + " TLS certificate"));
   node.tls_certificate = std::move(certificate);
-  GRAPEVINE_ASSIGN(node.tls_key, runtime::ReadFile(node.folder + "/tls/server.key", whose + " TLS key"));
+  GRAPEVINE_ASSIGN(node.tls_key, runtime::ReadTextFile(node.folder + "/tls/server.key", whose + " TLS key"));
   return node;
 }
 

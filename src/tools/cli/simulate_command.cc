@@ -66,7 +66,7 @@ using ScenarioText = std::function<std::string(std::uint64_t seed)>;
 // Returns a reader for the files that a scenario names. Their paths are relative to `folder`.
 scenario::LoadFile CoreFilesIn(const std::filesystem::path& folder) {
   return [folder](const std::string& path) {
-    return encoding::DecodeFile(runtime::ReadFile((folder / path).string(), "the core.yaml"));
+    return encoding::DecodeFile(runtime::ReadTextFile((folder / path).string(), "the core.yaml"));
   };
 }
 
@@ -99,7 +99,7 @@ Result<ScenarioText> FindText(const std::string& name) {
     if (known.name == name) return always(std::string(known.text));
     names.emplace_back(known.name);
   }
-  auto text = runtime::ReadFile(name, "the scenario");
+  auto text = runtime::ReadTextFile(name, "the scenario");
   if (text && scenario::IsCoreYaml(*text)) text = ScenarioForCore(name);
   if (text) return always(std::move(*text));
   if (text.error().code != ErrorCode::kNotFound) return std::unexpected(text.error());

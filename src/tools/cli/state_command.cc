@@ -1,14 +1,12 @@
 // `grapevine state get`, `list`, `query` and `load`.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ostream.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
-#include <array>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
-#include <fstream>
-#include <iostream>
 #include <limits>
 #include <nlohmann/json.hpp>
 
@@ -22,6 +20,7 @@
 #include "dev/control/state_file.h"
 #include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
+#include "os/read_file.h"
 
 namespace grapevine::tools {
 
@@ -235,16 +234,13 @@ void AddStateList(CLI::App& state, CommandContext& context) {
 
 // Standard input may be a socket, which /dev/stdin cannot open.
 Result<std::string> ReadStateFile(const std::string& path) {
-  std::ifstream file;
-  if (path != "-") file.open(path, std::ios::binary);
-  std::istream& input = path == "-" ? std::cin : file;
-  std::string text;
-  for (std::array<char, BUFSIZ> part{}; input && text.size() <= kMaxStateFileBytes;)
-    text.append(part.data(), static_cast<std::size_t>(input.read(part.data(), part.size()).gcount()));
-  if (text.size() > kMaxStateFileBytes)
-    return base::Fail(base::ErrorCode::kInvalid, "it has more than {} MB: divide it", kMaxStateFileBytes >> 20);
-  if (!input.eof()) return base::Fail(base::ErrorCode::kIo, "{}", std::strerror(errno));
-  return text;
+  const int file = path == "-" ? dup(STDIN_FILENO) : open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return base::Fail(base::ErrorCode::kIo, "{}", std::strerror(errno));
+  const base::Handle closing([file] { close(file); });
+  auto text = runtime::ReadToEnd(file, {kMaxStateFileBytes, "state files"});
+  if (text) return std::move(*text);
+  if (text.error() != EFBIG) return base::Fail(base::ErrorCode::kIo, "{}", std::strerror(text.error()));
+  return base::Fail(base::ErrorCode::kInvalid, "it has more than {} MB: divide it", kMaxStateFileBytes >> 20);
 }
 
 Result<void> LoadStateFile(const StateOptions& options, CommandContext& context) {

@@ -17,15 +17,16 @@ Result<rpc::TlsClientConfig> LoadTls(const DialSettings& settings) {
   const Result<std::string> root =
       settings.root_file.empty()
           ? settings.root_pem
-          : encoding::DecodeFile(runtime::ReadFile(settings.root_file, "the TLS root certificate"));
+          : encoding::DecodeFile(runtime::ReadTextFile(settings.root_file, "the TLS root certificate"));
   if (!root) return std::unexpected(root.error());
   const auto trust = rpc::TlsTrust::FromPem({*root});
   if (!trust) return base::Wrap(trust.error(), "the TLS root certificate '{}'", settings.root_file);
   Result<std::shared_ptr<const rpc::TlsIdentity>> identity = settings.identity;
   if (!settings.certificate_file.empty()) {
-    GRAPEVINE_ASSIGN(const auto& certificate,
-                     encoding::DecodeFile(runtime::ReadFile(settings.certificate_file, "the TLS client certificate")));
-    GRAPEVINE_ASSIGN(const auto& key, encoding::DecodeFile(runtime::ReadFile(settings.key_file, "the TLS client key")));
+    GRAPEVINE_ASSIGN(const auto& certificate, encoding::DecodeFile(runtime::ReadTextFile(
+                                                  settings.certificate_file, "the TLS client certificate")));
+    GRAPEVINE_ASSIGN(const auto& key,
+                     encoding::DecodeFile(runtime::ReadTextFile(settings.key_file, "the TLS client key")));
     identity = rpc::TlsIdentity::FromPem(certificate, key);
     if (!identity) return base::Wrap(identity.error(), "the TLS client certificate '{}'", settings.certificate_file);
   }

@@ -4,9 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "base/ascii.h"
 #include "base/handle.h"
@@ -21,18 +21,13 @@ std::unexpected<base::Error> UserFileError(const char* action, const std::string
 
 }  // namespace
 
-base::Result<std::string> ReadUserFile(const std::string& path) {
+base::Result<std::string> ReadUserFile(const std::string& path, const runtime::FileBound& bound) {
   const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return UserFileError("open", path);
   const base::Handle closing([file] { close(file); });
-  std::string content;
-  std::array<char, 64 << 10> part{};
-  while (const ssize_t size = read(file, part.data(), part.size())) {
-    if (size < 0) return UserFileError("read", path);
-    if (content.size() + static_cast<std::size_t>(size) > kMaxUserFileBytes) return UserFileError("read", path, EFBIG);
-    content.append(part.data(), static_cast<std::size_t>(size));
-  }
-  return content;
+  auto content = runtime::ReadToEnd(file, bound);
+  if (!content) return UserFileError("read", path, content.error());
+  return std::move(*content);
 }
 
 base::Result<void> WriteUserFile(const std::string& path, std::string_view content, mode_t mode) {

@@ -4,18 +4,15 @@
 
 #include <sys/types.h>
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 
 #include "base/result.h"
+#include "os/read_file.h"
 
 namespace grapevine::tools {
 
-// A protobuf message cannot be longer.
-inline constexpr std::size_t kMaxUserFileBytes = (std::size_t{2} << 30) - 1;
-
-base::Result<std::string> ReadUserFile(const std::string& path);
+base::Result<std::string> ReadUserFile(const std::string& path, const runtime::FileBound& bound = runtime::kAnyFile);
 // Writes in place, so that links, owners and mounts stay; a full disk leaves the old content. A new file gets `mode`.
 base::Result<void> WriteUserFile(const std::string& path, std::string_view content, mode_t mode);
 

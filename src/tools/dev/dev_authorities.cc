@@ -110,7 +110,7 @@ Result<void> DevAuthorities::WriteClientHome(const DevOrganization& organization
   const std::string home = world_.layout.Organization(organization);
   DevFiles files;
   const std::string settings = home + "/fabric-ca-client-config.yaml";
-  if (runtime::ReadFile(settings, "settings").value_or(std::string(kMark)).starts_with(kMark)) {
+  if (runtime::ReadTextFile(settings, "settings").value_or(std::string(kMark)).starts_with(kMark)) {
     files[settings] = fmt::format(
         "{}url: http{}://{}\n"
         "tls: {{certfiles: [tlsca/tls{}]}}\n"

@@ -313,7 +313,7 @@ Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
   ChaincodeTerms terms = committed.value_or(DefaultTerms(name()));
   GRAPEVINE_ASSIGN(const auto& imposed, ChoosePolicy(planned));
   const std::string file = EarlierPolicyFile(world_.layout, planned);
-  const std::string earlier = runtime::ReadFile(file, "a policy").value_or(terms.validation_parameter());
+  const std::string earlier = runtime::ReadTextFile(file, "a policy").value_or(terms.validation_parameter());
   GRAPEVINE_TRY(imposed ? PutFile(file, earlier) : Result<void>());
   terms.set_validation_parameter(imposed.value_or(earlier));
   if (!planned.version.empty()) terms.set_version(planned.version);

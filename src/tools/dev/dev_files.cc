@@ -124,10 +124,7 @@ Result<DevFiles> ReadCopied(const DevLayout& layout, const DevCopy& copy) {
 Result<std::string> ReadPlainFile(const std::string& path, const std::string& purpose) {
   std::error_code error;
   if (std::filesystem::is_other(path, error)) return Fail(ErrorCode::kInvalid, "'{}' is not a regular file", path);
-  if (const auto size = std::filesystem::file_size(path, error); !error && size > kMaxCopiedBytes) {
-    return Fail(ErrorCode::kInvalid, "'{}' has more than {} bytes", path, kMaxCopiedBytes);
-  }
-  return runtime::ReadFile(path, purpose);
+  return runtime::ReadFile(path, purpose, {kMaxCopiedBytes, "the files of a project"});
 }
 
 Result<void> PutFile(const std::string& path, const std::string& content, std::filesystem::perms mode) {

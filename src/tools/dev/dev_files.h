@@ -17,7 +17,7 @@ inline constexpr std::size_t kMaxCopiedBytes = std::size_t{1}
 
 using DevFiles = std::map<std::string, std::string>;  // the content by the path
 
-// Reads a file as runtime::ReadFile does. A device, a pipe, or a file above kMaxCopiedBytes is kInvalid.
+// Reads a file as runtime::ReadFile does. Its bound is kMaxCopiedBytes, and a device or a pipe is kInvalid.
 base::Result<std::string> ReadPlainFile(const std::string& path, const std::string& purpose);
 
 // Writes a file with its folders, whole or not at all. A file that has this content already stays as it is.

@@ -15,7 +15,7 @@ Result<std::string> MakeDevPackage(const std::string& label, const std::string& 
   std::filesystem::recursive_directory_iterator entry(source + "/META-INF/statedb", error);
   for (; !error && entry != std::filesystem::recursive_directory_iterator(); entry.increment(error)) {
     if (entry->path().extension() != ".json" || entry->path().filename().string().starts_with('.')) continue;
-    GRAPEVINE_ASSIGN(code[entry->path().lexically_relative(source)], runtime::ReadFile(entry->path(), "an index"));
+    GRAPEVINE_ASSIGN(code[entry->path().lexically_relative(source)], runtime::ReadTextFile(entry->path(), "an index"));
   }
   GRAPEVINE_ASSIGN(auto&& packed, PackArchive(code));
   return PackArchive({{"metadata.json", fmt::format(R"({{"type":"grapevine-dev","label":"{}"}})", label)},

@@ -70,7 +70,7 @@ Result<void> TakeFolder(base::FileSystem& files, DevSetup& setup) {
 
 // The plan is written when all nodes have joined: without it there is no chain that anybody has used.
 Result<std::optional<DevPlan>> ReadStoredPlan(const DevLayout& layout) {
-  const auto text = runtime::ReadFile(layout.plan_file(), "the network's settings");
+  const auto text = runtime::ReadTextFile(layout.plan_file(), "the network's settings");
   if (!text && text.error().code == ErrorCode::kNotFound) return std::nullopt;
   if (!text) return std::unexpected(text.error());
   if (auto plan = ParsePlan(*text)) return plan;

@@ -53,7 +53,7 @@ Result<ca::NewUser> ReadNewUser(const DevUserRequest& request, const DevOrganiza
 
 Result<void> CheckUserKeys(const std::string& folder, const std::string& own_key) {
   for (const std::string& path : runtime::ListFolder(folder + "/keystore").value_or(std::vector<std::string>())) {
-    if (runtime::ReadFile(path, "a key") == own_key) continue;
+    if (runtime::ReadTextFile(path, "a key") == own_key) continue;
     return Fail(ErrorCode::kInvalid,
                 "'{}' has a key that the network did not make, which stays untouched: remove that folder, or choose "
                 "another name",

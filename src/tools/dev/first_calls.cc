@@ -49,7 +49,7 @@ Result<void> SkipInheritedFirstCalls(const DevWorld& world, const std::string& c
 
 Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const DevDefinition& chaincode) {
   const std::string file = FirstCallsFile(world, chaincode);
-  const std::string text = runtime::ReadFile(file, "the number of first calls").value_or("0");
+  const std::string text = runtime::ReadTextFile(file, "the number of first calls").value_or("0");
   std::size_t made = 0;
   std::from_chars(text.data(), text.data() + text.size(), made);
   for (; made < chaincode.calls.size(); ++made) {

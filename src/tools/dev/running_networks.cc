@@ -83,26 +83,27 @@ int LockEntry(const std::string& path, int kind) {
 std::vector<RunningNetwork> ListRunning(const std::string& entries, NetworkStage stage) {
   std::vector<RunningNetwork> running;
   for (const std::string& entry : runtime::ListFolder(entries).value_or(std::vector<std::string>())) {
-    auto folder = runtime::ReadFile(entry + kFolderFile, "an entry");
+    auto folder = runtime::ReadTextFile(entry + kFolderFile, "an entry");
     const bool is_ready = folder.has_value();
-    if (!is_ready && stage != NetworkStage::kReady) folder = runtime::ReadFile(entry + kStartingFile, "an entry");
+    if (!is_ready && stage != NetworkStage::kReady) folder = runtime::ReadTextFile(entry + kStartingFile, "an entry");
     if (!folder) continue;
     if (const int unused = LockEntry(entry, LOCK_SH); unused >= 0) {  // a reset of the machine has left it
       close(unused);
       continue;
     }
     const DevLayout layout{.root = *folder};
-    const auto plan = is_ready ? ParsePlan(runtime::ReadFile(layout.plan_file(), "the plan").value_or("")) : DevPlan();
+    const auto plan =
+        is_ready ? ParsePlan(runtime::ReadTextFile(layout.plan_file(), "the plan").value_or("")) : DevPlan();
     if (!plan) continue;
-    const auto process = base::ParseNumber<pid_t>(runtime::ReadFile(entry + kProcessFile, "an entry").value_or(""));
+    const auto process = base::ParseNumber<pid_t>(runtime::ReadTextFile(entry + kProcessFile, "an entry").value_or(""));
     running.push_back({.layout = layout,
                        .plan = *plan,
                        .socket = entry + kControlSocket,
                        .process = process.value_or(0),
                        .is_ready = is_ready,
                        .runs_command = access((entry + kCommandFile).c_str(), F_OK) == 0,
-                       .origin = runtime::ReadFile(entry + kOriginFile, "an entry").value_or(""),
-                       .forked_peer = runtime::ReadFile(entry + kForkFile, "an entry").value_or("")});
+                       .origin = runtime::ReadTextFile(entry + kOriginFile, "an entry").value_or(""),
+                       .forked_peer = runtime::ReadTextFile(entry + kForkFile, "an entry").value_or("")});
   }
   std::ranges::sort(running, {}, [](const RunningNetwork& network) { return network.layout.root; });
   return running;

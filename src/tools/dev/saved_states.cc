@@ -100,7 +100,7 @@ Result<void> SavedStates::Save(const std::string& name) const {
 
 Result<void> SavedStates::PrepareRestore(const std::string& name) const {
   const std::string state = layout_.states() + "/" + name;
-  const auto plan = runtime::ReadFile(state + kStatePlan, "a saved state");
+  const auto plan = runtime::ReadTextFile(state + kStatePlan, "a saved state");
   if (!plan && plan.error().code == ErrorCode::kNotFound) {
     std::vector<std::string> names;
     for (const std::filesystem::path other :

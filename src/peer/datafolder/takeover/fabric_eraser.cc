@@ -397,7 +397,7 @@ Result<void> FabricEraser::Open() {
   if (sets_ != nullptr) return {};
   if (!std::exchange(has_read_note_, true)) {
     const std::string note =
-        runtime::ReadFile(own_folder_ + "/" + kCleanChannelsNote, "the note of an erasure").value_or("");
+        runtime::ReadTextFile(own_folder_ + "/" + kCleanChannelsNote, "the note of an erasure").value_or("");
     const std::string openings = Openings();
     std::istringstream names(note.starts_with(openings) ? note.substr(openings.size()) : "");
     for (std::string name; names >> name;) clean_.insert(name);

@@ -100,7 +100,8 @@ class Importer {
 
   // The progress of a private store may be that of an earlier ledger, unless a preparation of this one has made it.
   Result<void> ForgetEarlierProgress(const std::string& channel) {
-    const auto note = runtime::ReadFile(to_.ImportFolder(channel) + "/" + kPreparedNote, "the note of a preparation");
+    const auto note =
+        runtime::ReadTextFile(to_.ImportFolder(channel) + "/" + kPreparedNote, "the note of a preparation");
     if (note && *note != kForeignPrivateData) return {};
     privatestore::CommittedStore store(to_.private_data(), channel);
     return privatestore::RevisitBlocks(store, 0);

@@ -27,7 +27,7 @@ std::string MirrorKey(const std::string& channel, MirrorRecord kind, ByteView re
 }
 
 std::string LastOpeningOf(const std::string& folder) {
-  return runtime::ReadFile(folder + "/CURRENT", "the name of a manifest").value_or("");
+  return runtime::ReadTextFile(folder + "/CURRENT", "the name of a manifest").value_or("");
 }
 
 Result<bool> HasOnlyMirrorEntries(const base::KeyValueIndex& store, const std::string& channel,

@@ -28,13 +28,14 @@ constexpr std::size_t kMaxRefusalBytes = 2000;
 
 // Reads the files for each call, so that renewed ones count at once. Blocks on the disk.
 Result<rpc::TlsClientConfig> ReadDockerTls(const config::DockerConfig& config) {
-  GRAPEVINE_ASSIGN(const auto& authority, encoding::DecodeFile(ReadFile(config.tls_ca_file, "vm.docker.tls.ca.file")));
+  GRAPEVINE_ASSIGN(const auto& authority,
+                   encoding::DecodeFile(ReadTextFile(config.tls_ca_file, "vm.docker.tls.ca.file")));
   const auto trust = rpc::TlsTrust::FromPem({authority});
   if (!trust) return base::Wrap(trust.error(), "vm.docker.tls.ca.file '{}'", config.tls_ca_file);
   std::shared_ptr<const rpc::TlsIdentity> identity;
   if (!config.tls_cert_file.empty()) {
-    const auto certificate = encoding::DecodeFile(ReadFile(config.tls_cert_file, "vm.docker.tls.cert.file"));
-    const auto key = encoding::DecodeFile(ReadFile(config.tls_key_file, "vm.docker.tls.key.file"));
+    const auto certificate = encoding::DecodeFile(ReadTextFile(config.tls_cert_file, "vm.docker.tls.cert.file"));
+    const auto key = encoding::DecodeFile(ReadTextFile(config.tls_key_file, "vm.docker.tls.key.file"));
     if (!certificate || !key) return std::unexpected(certificate ? key.error() : certificate.error());
     auto read = rpc::TlsIdentity::FromPem(*certificate, *key);
     if (!read) return base::Wrap(read.error(), "vm.docker.tls.cert.file '{}'", config.tls_cert_file);

@@ -15,7 +15,7 @@ std::string PinGuard::MarkOf(std::string_view token) const {
 
 bool PinGuard::WasRefusedBy(std::string_view token) const {
   const std::string mark = MarkOf(token);
-  return mark == unwritten_mark_ || (!file_.empty() && ReadFile(file_, "a refused PIN") == mark);
+  return mark == unwritten_mark_ || (!file_.empty() && ReadTextFile(file_, "a refused PIN") == mark);
 }
 
 void PinGuard::NoteRefusal(std::string_view token) {

@@ -142,7 +142,7 @@ base::Result<void> Demo::SetUpFolders() {
 base::Result<void> Demo::SetUp() {
   GRAPEVINE_TRY(SetUpFolders());
   const std::string genesis = FirstExisting(network_, {"mychannel.genesis.block", "mychannel.block"});
-  GRAPEVINE_ASSIGN(auto&& content, runtime::ReadFile(genesis, "the genesis block"));
+  GRAPEVINE_ASSIGN(auto&& content, runtime::ReadFile(genesis, "the genesis block", runtime::kConfigurationMessage));
   world_.genesis = base::Bytes(std::move(content));
   auto config = msp::ChannelConfig::FromBlock(world_.genesis);
   if (!config) return base::Wrap(config.error(), "the genesis block");

@@ -46,7 +46,7 @@ Result<ReplayOrdererOptions> ReadFiles(const Options& options) {
   }
   std::optional<base::Error> failure;  // the first one
   const auto read = [&](const std::string& path, const char* purpose) {
-    auto content = path.empty() ? std::string() : runtime::ReadFile(path, purpose);
+    auto content = path.empty() ? std::string() : runtime::ReadFile(path, purpose, runtime::kConfigurationMessage);
     if (!content && !failure) failure = content.error();
     return std::move(content).value_or("");
   };

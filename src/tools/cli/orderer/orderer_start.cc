@@ -33,7 +33,7 @@ constexpr std::size_t kOrderingWorkers = 2;
 
 Result<std::string> ReadPemSetting(const std::string& path, const char* setting) {
   if (path.empty()) return Fail(ErrorCode::kInvalid, "TLS is on, so give {}", setting);
-  return encoding::DecodeFile(runtime::ReadFile(path, setting));
+  return encoding::DecodeFile(runtime::ReadTextFile(path, setting));
 }
 
 // Splits a list as Fabric's orderer takes it from a variable.

@@ -102,7 +102,7 @@ Result<void> RunFetch(PeerSession& session) {
 
 // Returns the envelope of --file with the user's signature added.
 Result<std::string> SignUpdateFile(const PeerSession& session) {
-  const auto file = ReadUserFile(session.flags().String("file"));
+  const auto file = ReadUserFile(session.flags().String("file"), runtime::kConfigurationMessage);
   if (!file) return Fail(file.error().code, "channel create configuration tx file not found {}", file.error().message);
   const auto invalid = [](std::string_view reason) {
     return Fail(ErrorCode::kInvalid, "Invalid channel create transaction : {}", reason);

@@ -47,7 +47,7 @@ Result<ChaincodeTerms> TermsOfFlags(const ParsedCommand& flags) {
   GRAPEVINE_ASSIGN(auto&& policy, PolicyOfFlags(flags));
   terms.set_validation_parameter(std::move(policy));
   if (const std::string path = flags.String("collections-config"); !path.empty()) {
-    const auto text = ReadUserFile(path);
+    const auto text = ReadUserFile(path, runtime::kTextFile);
     auto collections = text ? ParseCollections(*text) : text;
     if (!collections) return base::Wrap(collections.error(), "invalid collection configuration in file {}", path);
     terms.set_collections(std::move(*collections));

@@ -36,7 +36,7 @@ Result<std::vector<PeerTarget>> EndorsersOfFlags(const PeerSession& session) {
 Result<std::vector<PeerTarget>> ChooseEndorsers(const PeerSession& session, bool has_transient_data) {
   const std::string path = session.flags().String("connectionProfile");
   if (path.empty()) return EndorsersOfFlags(session);
-  auto text = ReadUserFile(path);
+  auto text = ReadUserFile(path, runtime::kTextFile);
   if (!text) return base::Wrap(text.error(), "error reading connection profile");
   GRAPEVINE_ASSIGN(auto&& profile,
                    ReadConnectionProfile(std::move(*text), session.channel(), session.flags().String("targetPeer")));

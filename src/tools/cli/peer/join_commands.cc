@@ -41,7 +41,7 @@ Result<void> ProposeJoin(PeerSession& session, const char* function, std::string
 }
 
 Result<void> RunJoin(PeerSession& session) {
-  auto block = ReadUserFile(session.flags().String("blockpath"));
+  auto block = ReadUserFile(session.flags().String("blockpath"), runtime::kConfigurationMessage);
   if (!block) return base::Fail(block.error().code, "genesis block file not found {}", block.error().message);
   return ProposeJoin(session, "JoinChain", std::move(*block));
 }

@@ -48,7 +48,7 @@ Result<void> PeerSession::LoadUser() {
     tls.client_cert_file = tls.cert_file;
     tls.client_key_file = tls.key_file;
   }
-  const auto text = encoding::DecodeFile(runtime::ReadFile(loaded->path, "the configuration"));
+  const auto text = encoding::DecodeFile(runtime::ReadTextFile(loaded->path, "the configuration"));
   GRAPEVINE_ASSIGN(values_, text ? config::ReadCoreYaml(*text) : std::unexpected(text.error()));
   config::OverrideFromEnvironment(environment_, values_);
   if (const std::string type = Setting("peer.localMspType"); !type.empty() && type != "bccsp") {

@@ -52,7 +52,7 @@ Result<void> RunChange(const ChangeArguments& typed, const Edit& edit, CommandCo
 
 // Passes the file's content to `use`, and names the file in an error.
 Result<void> WithFile(const std::string& path, const std::function<Result<void>(const std::string&)>& use) {
-  GRAPEVINE_ASSIGN(const auto& content, encoding::DecodeFile(runtime::ReadFile(path, "the change")));
+  GRAPEVINE_ASSIGN(const auto& content, encoding::DecodeFile(runtime::ReadTextFile(path, "the change")));
   const auto used = use(content);
   return used ? used : base::Wrap(used.error(), "'{}'", path);
 }
@@ -73,7 +73,7 @@ Result<ConfigGroup> ReadOrganization(Draft& draft, const ChangeArguments& typed)
     const auto definition = ReadFolder(draft, path, msp_id);
     return definition ? MakeOrganization(*definition, typed.for_ordering) : std::unexpected(definition.error());
   }
-  GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(runtime::ReadFile(path, "the organisation")));
+  GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(runtime::ReadTextFile(path, "the organisation")));
   auto group = ParseOrganizationJson(text);
   if (!group) return base::Wrap(group.error(), "'{}'", path);
   if (msp_id.empty() || msp_id == MspOf(*group).name()) return group;
@@ -99,7 +99,8 @@ Edit WithCertificates(Result<void> (*edit)(Draft&, const OrdererEdit&)) {
     OrdererEdit orderer = typed.orderer;
     for (std::string* file : {&orderer.server_certificate, &orderer.client_certificate, &orderer.identity}) {
       if (file->empty()) continue;
-      GRAPEVINE_ASSIGN(const auto& text, encoding::DecodeFile(runtime::ReadFile(*file, "the orderer's certificate")));
+      GRAPEVINE_ASSIGN(const auto& text,
+                       encoding::DecodeFile(runtime::ReadTextFile(*file, "the orderer's certificate")));
       if (text.empty()) return Fail(ErrorCode::kInvalid, "'{}' is empty", *file);
       *file = text;
     }

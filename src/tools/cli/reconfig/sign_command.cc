@@ -10,7 +10,7 @@ namespace grapevine::tools::reconfig {
 namespace {
 
 base::Result<void> RunSign(const SigningOptions& options, CommandContext& context) {
-  GRAPEVINE_ASSIGN(const auto& bytes, runtime::ReadFile(options.file, "the update"));
+  GRAPEVINE_ASSIGN(const auto& bytes, runtime::ReadFile(options.file, "the update", runtime::kConfigurationMessage));
   auto update = ParseUpdateFile(bytes);
   if (!update) return base::Wrap(update.error(), "'{}'", options.file);
   AccessOptions chosen = options.access;

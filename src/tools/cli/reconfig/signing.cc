@@ -96,7 +96,7 @@ class Signing {
   }
 
   static Result<SignedUpdate> ReadEarlierFile(const std::string& file) {
-    const auto bytes = runtime::ReadFile(file, "an earlier update");
+    const auto bytes = runtime::ReadFile(file, "an earlier update", runtime::kConfigurationMessage);
     return bytes ? ParseUpdateFile(*bytes) : std::unexpected(bytes.error());
   }
   bool IsProposed(const SignedUpdate& earlier) const {

@@ -34,7 +34,7 @@ std::string ToString(const FeedPosition& position) {
 }
 
 Result<std::optional<FeedPosition>> ReadFeedPosition(const std::string& path, const std::string& channel) {
-  const auto content = runtime::ReadFile(path, "the position in the channel");
+  const auto content = runtime::ReadTextFile(path, "the position in the channel");
   if (!content && content.error().code == ErrorCode::kNotFound) return std::nullopt;
   if (!content) return std::unexpected(content.error());
   const auto entries = nlohmann::json::parse(encoding::DecodeText(*content), nullptr, false);

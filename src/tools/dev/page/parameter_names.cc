@@ -81,7 +81,7 @@ SourceMethods ReadSourceMethods(const std::string& folder) {
     const bool is_go = name.ends_with(".go") && !name.ends_with("_test.go");
     if (!is_go && !project::IsOneOf(entry->path().extension().string(), {".js", ".cjs", ".mjs"})) continue;
     if (entry->file_size(error) > kMaxSearchedBytes - std::min(bytes, kMaxSearchedBytes)) continue;
-    const std::string text = runtime::ReadFile(entry->path(), "a chaincode's source").value_or("");
+    const std::string text = runtime::ReadTextFile(entry->path(), "a chaincode's source").value_or("");
     bytes += text.size();
     const auto tokens = project::SourceTokensOf(text, false);
     std::string owner;
