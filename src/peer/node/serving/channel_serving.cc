@@ -117,7 +117,7 @@ std::optional<committer::FirstCatchUp> ChannelServing::UpdateFirstCatchUp() {
   if (!heights_.is_first_end_certain()) {
     const PeerHeights peers = FindPeerHeights(context_.parts.gossip, context_.setup.name);
     UpdateHeights(peers);
-    // Without orderers, the peers that gossip knows get the time to tell their heights. If none does, the channel
+    // The peers that gossip knows get the time to tell their heights if no orderer answers. If none does, the channel
     // answers once it shows the blocks that it had at its start, and until it learns of an end.
     const ListingConfig& listing = context_.config.listing;
     const bool has_heard_all = peers.has_all_siblings || context_.parts.gossip.Peers().empty();
