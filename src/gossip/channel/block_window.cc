@@ -34,7 +34,7 @@ const HeldBlock* BlockWindow::PassOn(std::uint64_t number) {
 }
 
 void BlockWindow::Discard(std::uint64_t number) {
-  if (blocks_.erase(number) > 0) next_ = std::max(height_, std::min(next_, number));
+  if (blocks_.erase(number) > 0 && number >= height_) next_ = std::min(next_, number);
 }
 
 void BlockWindow::Expire(base::SteadyTime now) {

@@ -108,6 +108,14 @@ TEST(BlockWindowTest, ADiscardedBlockIsMissingAgain) {
   EXPECT_EQ(window.next(), 3U);
 }
 
+TEST(BlockWindowTest, DroppingACommittedBlockLeavesNoGap) {
+  BlockWindow window(10, 100, std::chrono::seconds(1));
+  for (std::uint64_t number = 0; number < 6; ++number) window.Add(number, {}, {});
+  window.SetHeight(3);
+  window.Discard(0);
+  EXPECT_EQ(window.next(), 6U);
+}
+
 TEST(BlockWindowTest, TheGreatestNumberOfAllNeverFits) {
   const BlockWindow window(10, 0, 400s);
   EXPECT_FALSE(window.WouldAccept(UINT64_MAX));
