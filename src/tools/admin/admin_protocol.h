@@ -91,6 +91,7 @@ inline constexpr const char* kAdminQuery = "/grapevine.Admin/Query";
 inline constexpr const char* kAdminPrivateData = "/grapevine.Admin/PrivateData";
 // {"channel", "chaincode", "collection"} ->
 // {"state": complete, incomplete, accepted, unchecked or notMember, "lackingKeys": live keys without their values,
+//  "mayLackMore": present if that count has ended at its bound,
 //  "firstBlock", "lastBlock": of these keys; absent if there are none, "acceptedThrough": a block; absent if no loss is
 //  accepted, "refusesQueries", "unacceptedSets": missing sets of shown blocks, with or without live keys,
 //  "lastSetBlock": of these sets; both are absent if there are none,

@@ -17,7 +17,9 @@ using nlohmann::json;
 namespace {
 
 constexpr std::size_t kMissingSetsOfPage = 10'000;  // read at a time
-constexpr std::size_t kMaxShown = 100;              // per collection
+// If more sets are missing, their places are not kept, and each collection reads its own.
+constexpr std::size_t kMaxListedPlaces = 100'000;
+constexpr std::size_t kMaxShown = 100;  // per collection
 
 struct MissingSets {
   json shown = json::array();
@@ -39,6 +41,7 @@ base::Result<json> DescribeCompleteness(const privatestore::CommittedReader& sto
                                                   : "unchecked"},
                       {"lackingKeys", loss.keys},
                       {"refusesQueries", is_incomplete}};
+  if (loss.keys == privatestore::kMaxCountedLackingKeys) description["mayLackMore"] = true;
   if (loss.keys > 0) description.update({{"firstBlock", loss.first_block}, {"lastBlock", loss.last_block}});
   GRAPEVINE_ASSIGN(const auto& sets, privatestore::CountUnacceptedSets(store, name, state.height(), listed));
   if (sets.count > 0) description.update({{"unacceptedSets", sets.count}, {"lastSetBlock", sets.last_block}});
@@ -47,7 +50,7 @@ base::Result<json> DescribeCompleteness(const privatestore::CommittedReader& sto
 }
 
 // The rest of the status helps most when something is wrong, so a collection that cannot be checked fails nothing.
-void AddCompleteness(const PrivateDataFacts& facts, const privatestore::MissingPlaces& listed, json& description) {
+void AddCompleteness(const PrivateDataFacts& facts, const privatestore::MissingPlaces* listed, json& description) {
   const privatestore::QueryGuard* const guard = facts.store->guard();
   if (guard == nullptr || !facts.shown) return;
   description["incompleteQueries"] = guard->accepts_every_loss ? "answer" : "refuse";
@@ -57,7 +60,7 @@ void AddCompleteness(const PrivateDataFacts& facts, const privatestore::MissingP
   for (json& collection : description["collections"]) {
     auto found = DescribeCompleteness(*facts.store, *state,
                                       {collection.value("chaincode", ""), collection.value("collection", "")},
-                                      checks_unseen, &listed);
+                                      checks_unseen, listed);
     if (found) collection["completeness"] = std::move(*found);
   }
 }
@@ -101,11 +104,12 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   GRAPEVINE_ASSIGN(const auto& progress, facts.store->ReadProgress());
   std::map<privatestore::CollectionName, MissingSets> missing;
   privatestore::MissingPlaces listed{.progress = progress, .places = {}};
+  std::size_t count = 0;
   for (std::optional<privatestore::SetPlace> last;;) {
     GRAPEVINE_ASSIGN(const auto& records, facts.store->ListMissing(last, kMissingSetsOfPage));
     for (const auto& [place, record] : records) {
       MissingSets& sets = missing[{place.chaincode, place.collection}];
-      listed.places[privatestore::CollectionOf(place)].push_back(place);
+      if (++count <= kMaxListedPlaces) listed.places[privatestore::CollectionOf(place)].push_back(place);
       sets.since = std::min(sets.since, record.since);
       if (sets.shown.size() >= kMaxShown) continue;
       sets.shown.push_back({{"block", place.block},
@@ -144,7 +148,7 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   if (progress.older < progress.older_end && (progress.is_comparing || !facts.collections.empty())) {
     description["olderBlocks"] = {{"next", progress.older}, {"end", progress.older_end}};
   }
-  AddCompleteness(facts, listed, description);
+  AddCompleteness(facts, count <= kMaxListedPlaces ? &listed : nullptr, description);
   return description;
 }
 

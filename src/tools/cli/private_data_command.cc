@@ -52,7 +52,8 @@ void PrintLoss(const std::string& chaincode, const std::string& collection, cons
     const bool is_member = loss.value("state", "") != "notMember";
     return fmt::print(out, "{}\n", is_member ? "no key lacks its value" : "this organisation is no member");
   }
-  fmt::print(out, "{} keys of blocks {} to {} lack their values{}; queries {}\n", NumberIn(loss, "lackingKeys"),
+  fmt::print(out, "{}{} keys of blocks {} to {} lack their values{}; queries {}\n",
+             loss.contains("mayLackMore") ? "at least " : "", NumberIn(loss, "lackingKeys"),
              NumberIn(loss, "firstBlock"), NumberIn(loss, "lastBlock"),
              loss.contains("acceptedThrough") ? ", accepted through block " + NumberIn(loss, "acceptedThrough") : "",
              loss.value("refusesQueries", false) ? "are refused" : "answer without them");

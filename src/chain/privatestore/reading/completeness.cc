@@ -368,7 +368,7 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const committer::S
   LackingKeys keys(sets, state, collection, 0, [&](const committer::HashedKey& key) {
     loss.first_block = hashes.empty() ? key.block : std::min(loss.first_block, key.block);
     loss.last_block = std::max(loss.last_block, key.block);
-    hashes.insert(key.key_hash);
+    if (hashes.size() < kMaxCountedLackingKeys) hashes.insert(key.key_hash);
     return true;
   });
   GRAPEVINE_TRY(keys.CheckMembership());

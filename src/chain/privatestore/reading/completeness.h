@@ -38,10 +38,13 @@ base::Result<CollectionGaps> FindGaps(const CommittedReader& sets, const committ
 base::Result<bool> HasEveryChange(const CommittedReader& sets, const committer::StateView& state,
                                   const CollectionName& collection);
 
+// Counting each key once takes about 110 bytes for it.
+inline constexpr std::uint64_t kMaxCountedLackingKeys = 100'000;
+
 // The live keys of a collection that lack their values.
 struct CollectionLoss {
-  bool is_member = true;  // A collection of other organisations lacks nothing.
-  std::uint64_t keys = 0;
+  bool is_member = true;          // A collection of other organisations lacks nothing.
+  std::uint64_t keys = 0;         // The count ends at kMaxCountedLackingKeys.
   std::uint64_t first_block = 0;  // These are the blocks in which the keys were last written.
   std::uint64_t last_block = 0;
   std::uint64_t accepted_end = 0;  // Losses below this block are accepted.
