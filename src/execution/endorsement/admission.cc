@@ -194,11 +194,12 @@ void AdmittedCall::AddMemory(std::size_t bytes) {
   grant_.Hold(std::max(grant_.bytes(), std::min(Needed(), grant_.bytes() + bytes)));
 }
 
-// A guess beyond the pool is given up at once, because the next large call waits for that right.
+// A guess beyond the pool is given up at once, because the next large call waits for that right. So is the least
+// guess, because no timer would end it.
 void AdmittedCall::KeepMemory(std::size_t bytes) {
   fixed_ = bytes;
   invocation_ = kept_ = passing_ = repeated_ = 0;
-  if (grant_.place() == MemoryGrant::Place::kBeyond) guessed_ = 0;
+  if (grant_.place() == MemoryGrant::Place::kBeyond || guessed_ <= kLeastGuess) guessed_ = 0;
   grant_.Park(std::max(bytes, guessed_));
 }
 

@@ -102,19 +102,26 @@ std::size_t MemoryGrant::Wanted() const { return wait_ == Wait::kToBegin ? std::
 bool MemoryGrant::Fits(Place place, std::size_t bytes) const {
   const std::size_t own = place_ == place ? bytes_ : 0;
   if (place == Place::kReserve) return bytes <= CallMemory::kSmallCall && bytes <= memory_.FreeInReserve() + own;
-  if (place_ == Place::kBeyond) return memory_.pooled_ + bytes <= memory_.limits_.pool_bytes;
+  if (place_ == Place::kBeyond) {
+    const std::size_t free_bytes = BytesLeft(memory_.limits_.pool_bytes, memory_.pooled_);
+    return bytes <= free_bytes &&
+           client_.IsWithinShare(ClientShares::Part::kPool, &ClientShares::Use::held, free_bytes, bytes_);
+  }
   return bytes <= memory_.FreeInPool() + own;
 }
 
 std::optional<MemoryGrant::Place> MemoryGrant::FindPlace(std::size_t bytes, Wait request) const {
   using Part = ClientShares::Part;
   const auto measure = request == Wait::kToBegin ? &ClientShares::Use::held : &ClientShares::Use::untaken;
-  const bool may_use_pool =
-      place_ == Place::kBeyond || client_.IsWithinShare(Part::kPool, measure, memory_.FreeInPool());
-  if (may_use_pool && Fits(Place::kPool, bytes)) return Place::kPool;
+  const bool exceeds = place_ == Place::kBeyond;
+  const std::size_t free_in_pool = memory_.FreeInPool();
+  if (Fits(Place::kPool, bytes) && (exceeds || client_.IsWithinShare(Part::kPool, measure, free_in_pool)))
+    return Place::kPool;
   if (Fits(Place::kReserve, bytes) && client_.IsWithinShare(Part::kReserve, measure, memory_.FreeInReserve()))
     return Place::kReserve;
-  if (may_use_pool && (place_ == Place::kBeyond || memory_.IsOpen(lane_))) return Place::kBeyond;
+  // One connection can fill the share of its whole host, so the host's other connections keep this way.
+  const bool is_within_own_share = client_.uses[std::to_underlying(Part::kPool)].*measure <= free_in_pool;
+  if (exceeds || (is_within_own_share && memory_.IsOpen(lane_))) return Place::kBeyond;
   return std::nullopt;
 }
 

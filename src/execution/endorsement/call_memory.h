@@ -8,12 +8,13 @@
 //    that wait for each other's memory would never go on.
 // 4. Small calls have a reserve beside the pool, so that large calls do not hold them up.
 // 5. One call that does not fit may exceed the pool, and waiting calls get that right in turn. So every call goes on
-//    at last, whatever other clients hold. While that call awaits another peer or its client, one call of the other
+//    at last, whatever other connections hold. While that call awaits another peer or its client, one call of the other
 //    lane may exceed the pool too, because two gateways can need each other's Endorser service.
 // 6. The pool shrinks so that it stays within a total with the exceeding calls. An exceeding call waits until the other
-//    calls have made that room. So the largest call fits into the peer's limit under any load.
-// 7. Nothing waits for memory that has been idle for kIdleTime, as in a debugger or a build, because that can last
-//    for hours. An idle call moves into the pool, up to kIdlePercent of its size, and rule 6 does not apply.
+//    calls have made that room. So the largest call fits into the peer's limit, however many calls are running.
+// 7. No other client waits for memory that has been idle for kIdleTime, as in a debugger, a build or a slow client,
+//    because that can last for hours. Rule 6 then does not apply, and an exceeding call that is idle moves into the
+//    pool, up to kIdlePercent of its size.
 //
 // Blocks, gossip and probes are outside the account, and never wait for it.
 #pragma once
@@ -140,7 +141,8 @@ class MemoryGrant {
   };
 
   std::size_t Wanted() const;
-  // Returns whether `bytes` fit into the pool or the reserve, in the stead of what the call holds now.
+  // Returns whether `bytes` fit into the pool or the reserve, instead of what the call holds now. An exceeding call
+  // also needs room in its shares, or exceeding would be a way around them.
   bool Fits(Place place, std::size_t bytes) const;
   // Returns where the rules let a new or a growing call hold `bytes`, if no other call were waiting.
   std::optional<Place> FindPlace(std::size_t bytes, Wait request) const;

@@ -25,9 +25,10 @@ void ClientShares::Client::Remove(Part part, const Use& use) {
   }
 }
 
-bool ClientShares::Client::IsWithinShare(Part part, std::size_t Use::* measure, std::size_t free_bytes) const {
+bool ClientShares::Client::IsWithinShare(Part part, std::size_t Use::* measure, std::size_t free_bytes,
+                                         std::size_t left_out) const {
   for (const Client* client = this; client != nullptr; client = client->group) {
-    if (client->uses[std::to_underlying(part)].*measure > client->multiple * free_bytes) return false;
+    if (client->uses[std::to_underlying(part)].*measure - left_out > client->multiple * free_bytes) return false;
   }
   return true;
 }

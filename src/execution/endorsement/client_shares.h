@@ -43,8 +43,8 @@ class ClientShares {
     // These also count for the groups of the client.
     void Add(Part part, const Use& use);
     void Remove(Part part, const Use& use);
-    // Returns whether the client and its groups have no more than their shares by `measure`.
-    bool IsWithinShare(Part part, std::size_t Use::* measure, std::size_t free_bytes) const;
+    // Returns whether the client and its groups have no more than their shares by `measure`, without `left_out`.
+    bool IsWithinShare(Part part, std::size_t Use::* measure, std::size_t free_bytes, std::size_t left_out = 0) const;
   };
 
   explicit ClientShares(base::Executor& executor) : executor_(executor) {}

@@ -62,9 +62,10 @@ class NaiveAccount {
     return left;
   }
 
-  bool IsWithinShares(const Call& asking, Place place) const {
+  // The levels from 0 on are the host, the identity and the connection.
+  bool IsWithinShares(const Call& asking, Place place, std::size_t first_level = 0) const {
     constexpr std::size_t kMultiples[] = {8, 4, 1};
-    for (std::size_t level = 0; level < 3; ++level) {
+    for (std::size_t level = first_level; level < 3; ++level) {
       std::size_t bytes = 0;
       for (const Call& call : calls_) {
         const bool is_in_group =
@@ -90,7 +91,7 @@ class NaiveAccount {
       const bool has_size = place == Place::kPool || asking.wanted <= CallMemory::kSmallCall;
       if (has_size && asking.wanted <= Free(place) + own && IsWithinShares(asking, place)) return true;
     }
-    return IsWithinShares(asking, Place::kPool) && std::ranges::none_of(calls_, [&](const Call& call) {
+    return IsWithinShares(asking, Place::kPool, 2) && std::ranges::none_of(calls_, [&](const Call& call) {
              return call.grant->place() == Place::kBeyond && (call.lane == asking.lane || !call.is_parked);
            });
   }

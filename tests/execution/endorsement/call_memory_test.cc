@@ -289,6 +289,15 @@ TEST_F(MemoryRulesTest, UntakenAnswersStopOnlyTheirOwnClient) {
   EXPECT_NEAR(answered - before, 10, 4) << "the client goes on as it takes its answers";
 }
 
+TEST_F(MemoryRulesTest, AConnectionGoesOnAlthoughItsNeighbourHasFilledTheirHostsShare) {
+  for (int i = 0; i < 2; ++i) Add({1, 1, 1}).HoldAnswer(31 * kMiB);
+  EXPECT_FALSE(Add({1, 1, 1}).TryBegin(2 * kMiB));
+  EXPECT_TRUE(Add({1, 1, 2}).TryBegin(2 * kMiB));
+  grants_.back().Hold(2 * kMiB);
+  EXPECT_FALSE(Add({1, 1, 3}).TryBegin(2 * kMiB)) << "the host gets one call at a time";
+  EXPECT_TRUE(Add({2, 1, 1}).TryBegin(2 * kMiB));
+}
+
 TEST_F(MemoryRulesTest, TheLargestCallWaitsUntilThePoolHasShrunk) {
   for (std::uint64_t host = 1; host <= 3; ++host) ASSERT_TRUE(Add({host, 1, 1}).TryBegin(20 * kMiB));
   MemoryGrant largest(memory_, CallMemory::Lane::kGateway, {4, 1, 1});
