@@ -80,6 +80,7 @@ TEST(FabricStoresTest, APurgeLeavesTheOtherKeysOfASet) {
   EXPECT_EQ(FabricRecord(world, "pvtdataStore", StoresWorld::IndexKey({"own", "kept"}, 1)), "kept");
   EXPECT_THAT(FabricRecord(world, "stateLeveldb", StoresWorld::ValueKey({"own", "kept"})), HasSubstr(kept));
   EXPECT_EQ(world.log.With("have left the Fabric peer's files; 2 copies").size(), 1U);
+  EXPECT_EQ(world.Withdrawal(), "");
 }
 
 TEST(FabricStoresTest, ASetThatTheFabricPeerHasYetToApplyBecomesMissingInsteadOfIncomplete) {
@@ -94,6 +95,7 @@ TEST(FabricStoresTest, ASetThatTheFabricPeerHasYetToApplyBecomesMissingInsteadOf
   EXPECT_THAT(datafolder::ReadMissingSets(*world.Open("pvtdataStore"), "mychannel").value(),
               ElementsAre(privatestore::SetPlace{1, 0, testing::kChaincode, "own"}));
   EXPECT_EQ(world.log.With("write them again before you change to Fabric").size(), 1U);
+  EXPECT_THAT(world.Withdrawal(), HasSubstr("collection 'own'"));
 }
 
 TEST(FabricStoresTest, ARecordOfMissingSetsKeepsItsOtherTransactions) {

@@ -141,6 +141,7 @@ class FabricStoresWorld {
     }
   }
   void Stop() { eraser_.reset(); }
+  std::string Withdrawal() const { return eraser_->DescribeWithdrawal("mychannel"); }
   // A killed node leaves the note that it has found.
   void Kill() {
     const std::string note = own_folder_ + "/fabric_erased";

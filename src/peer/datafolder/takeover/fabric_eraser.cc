@@ -286,11 +286,13 @@ class FabricEraser::Round {
     channel_.removed_values += changes.values;
     if (changes.withdrawn.empty()) return {};
     const privatestore::SetPlace& first = changes.withdrawn.front();
-    eraser_.log_.Warn(
-        "channel {}: {} sets with removed values have left the Fabric peer's store as a whole, first of collection "
+    std::string gap = fmt::format(
+        "{} sets with removed values have left the Fabric peer's store as a whole, first of collection "
         "'{}' of chaincode '{}' in block {}. Unless its world state has their other keys, it takes them only from "
         "another peer: if none has them, write them again before you change to Fabric",
-        name_, changes.withdrawn.size(), first.collection, first.chaincode, first.block);
+        changes.withdrawn.size(), first.collection, first.chaincode, first.block);
+    eraser_.log_.Warn("channel {}: {}", name_, gap);
+    eraser_.withdrawals_.try_emplace(name_, std::move(gap));
     return {};
   }
 

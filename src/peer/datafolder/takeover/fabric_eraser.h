@@ -66,6 +66,10 @@ class FabricEraser {
   base::Result<ErasureOutcome> Step(ErasureSource& source, const ErasureTarget& target);
   // Closes the Fabric peer's stores, so that other code can open them. The next step continues the work.
   void Close();
+  // Describes the first sets of the channel that have left the Fabric peer's store as a whole, or is empty.
+  std::string DescribeWithdrawal(const std::string& channel) const {
+    return withdrawals_.contains(channel) ? withdrawals_.at(channel) : "";
+  }
 
  private:
   struct Channel;
@@ -83,6 +87,7 @@ class FabricEraser {
   bool has_read_note_ = false;
   std::set<std::string> clean_;  // The files have no deleted values of these channels, but for listed garbage.
   std::map<std::string, std::unique_ptr<Channel>> channels_;
+  std::map<std::string, std::string> withdrawals_;  // The keys are channels. Unlike channels_, it outlasts errors.
 };
 
 }  // namespace grapevine::datafolder

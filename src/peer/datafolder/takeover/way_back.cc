@@ -227,14 +227,19 @@ Result<ErasureOutcome> WayBack::Erase(ErasureSource& source) {
   const auto known = fabric_ledgers_.find(source.channel);
   if (known == fabric_ledgers_.end() || known->second.is_leaving) return ErasureOutcome();
   const ImportedLedger& theirs = known->second;
-  return eraser_.Step(source, {.height = theirs.height,
-                               .end_of_sets = std::max(theirs.height, theirs.private_height),
-                               .obstacle = theirs.was_here ? "" : theirs.left_out});
+  auto outcome = eraser_.Step(source, {.height = theirs.height,
+                                       .end_of_sets = std::max(theirs.height, theirs.private_height),
+                                       .obstacle = theirs.was_here ? "" : theirs.left_out});
+  const std::scoped_lock lock(mutex_);
+  if (const auto own = channels_.find(source.channel); own != channels_.end())
+    own->second.withdrawal = eraser_.DescribeWithdrawal(source.channel);
+  return outcome;
 }
 
 // Returns whether there are any. The caller holds mutex_.
 bool WayBack::WarnOfGaps(const std::string& name, const Channel& channel) const {
   std::vector<std::string> gaps = channel.mirror->Gaps();
+  if (!channel.withdrawal.empty()) gaps.push_back(channel.withdrawal);
   if (!channel.obstacle.empty()) gaps.push_back("a Fabric peer cannot go on with this folder: " + channel.obstacle);
   for (const std::string& gap : gaps) log_.Warn("channel {}: {}", name, gap);
   return !gaps.empty();

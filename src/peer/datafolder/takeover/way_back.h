@@ -54,7 +54,8 @@ class WayBack {
   struct Channel {
     std::unique_ptr<TransientMirror> mirror;
     bool is_prepared = false;
-    std::string obstacle;  // It says why the Fabric peer does not have the channel, if so.
+    std::string obstacle;    // It says why the Fabric peer does not have the channel, if so.
+    std::string withdrawal;  // It says which sets have left the Fabric peer's store in this run, if any.
   };
 
   WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<runtime::LevelDbIndex> store, base::Logger log);
