@@ -325,7 +325,7 @@ Result<std::shared_ptr<const LackingList>> ListLackingKeys(const CommittedReader
     GRAPEVINE_TRY(newer.Find(/*checks_unseen=*/true, /*covers_past=*/last->searched_to == 0));
     if (!newer.is_over()) list.searched_to = state.height();
   }
-  const auto made = std::make_shared<const LackingList>(std::move(list));
+  auto made = std::make_shared<const LackingList>(std::move(list));
   UseVerdict(*sets.guard(), collection, epoch, [&](QueryVerdict& verdict) {
     if (verdict.list == nullptr || verdict.list->height <= made->height) verdict.list = made;
   });

@@ -7,6 +7,7 @@
 
 #include "common/common.pb.h"
 #include "ledger/varint.h"
+#include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
 #include "validation/transaction.h"
 #include "wire/field_reader.h"
