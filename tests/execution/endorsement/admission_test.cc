@@ -217,20 +217,21 @@ TEST_F(AdmissionTest, CallsThatHangDoNotKeepWhatWasGuessed) {
   EXPECT_EQ(client.running, 100U);
 }
 
-TEST_F(AdmissionTest, SubmissionsNeverWaitAndHoldBackLargeCallsOfTheirHost) {
+TEST_F(AdmissionTest, SubmissionsNeverWaitAndTakeRoomFromLargeCalls) {
   std::list<AdmittedCall> submissions;
   for (int i = 0; i < 40; ++i) {
     EXPECT_TRUE(submissions.emplace_back(admission_, base::ClientPath{1, 0, 1}, AdmittedCall::Kind::kSubmit, 1U << 20)
                     .TakeMemory());
   }
-  const auto begins = [this](std::uint64_t host, std::size_t bytes) {
-    return AdmittedCall(admission_, {host, 1, 1}, AdmittedCall::Kind::kNew, bytes).TakeMemory();
+  const auto begins = [this](std::uint64_t connection, std::size_t bytes) {
+    return AdmittedCall(admission_, {1, 1, connection}, AdmittedCall::Kind::kNew, bytes).TakeMemory();
   };
-  EXPECT_FALSE(begins(1, 1U << 20));
-  EXPECT_TRUE(begins(1, 1000));
-  EXPECT_TRUE(begins(2, 1U << 20));
+  AdmittedCall exceeding(admission_, {1, 1, 1}, AdmittedCall::Kind::kNew, 1U << 20);
+  EXPECT_TRUE(exceeding.TakeMemory());
+  EXPECT_FALSE(begins(2, 1U << 20));
+  EXPECT_TRUE(begins(2, 1000));
   submissions.clear();
-  EXPECT_TRUE(begins(1, 1U << 20));
+  EXPECT_TRUE(begins(2, 1U << 20));
 }
 
 }  // namespace
