@@ -80,7 +80,7 @@ class SnapshotWriter {
   SnapshotWriter(base::FileSystem& files, const std::string& folder, const std::stop_token& stop)
       : files_(files), folder_(folder), stop_(stop) {}
 
-  // With CouchDB's rules, `store` must not change meanwhile.
+  // CouchDB's rules need several scans, so `store` must not change meanwhile.
   Result<state::Savepoint> WriteState(const state::StateStore& store, state::StateDatabase database,
                                       std::map<std::string, std::string>& hashes) {
     StatePairWriter public_state(files_, folder_, kPublicStatePair);

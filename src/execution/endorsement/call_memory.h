@@ -102,7 +102,7 @@ class MemoryGrant {
  public:
   enum class Place : std::uint8_t { kPool, kReserve, kBeyond };
 
-  // The same client has separate shares in the two lanes.
+  // A client has separate shares in the two lanes.
   MemoryGrant(CallMemory& memory, CallMemory::Lane lane, base::ClientPath client = {});
   ~MemoryGrant();
   MemoryGrant(const MemoryGrant&) = delete;

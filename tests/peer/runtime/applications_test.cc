@@ -230,6 +230,7 @@ TEST_F(ApplicationsTest, GetNoAnswerFromASystemChaincodeThatIsDisabled) {
                                                .qscc = off != "qscc",
                                                .state = off != "_state"};
     const auto peer = StartInChannel(std::move(options));
+    ASSERT_TRUE(world_.Answers(*peer));
     Dial(*peer);
     for (const auto& [name, arguments] : calls) {
       const std::string error = Propose(name, arguments);
@@ -242,6 +243,7 @@ TEST_F(ApplicationsTest, GetNoHistoryIfThatIsDisabled) {
   auto options = world_.Options(0, 0, "first");
   options.configuration.history_enabled = false;
   const auto peer = StartInChannel(std::move(options));
+  ASSERT_TRUE(world_.Answers(*peer));
   Dial(*peer);
   EXPECT_THAT(Propose("_state", {"GetHistory", "basic", "a"}), HasSubstr("history database is not enabled"));
   EXPECT_EQ(Propose("_state", {"Get", "basic", "a"}), "");

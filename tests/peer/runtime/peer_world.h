@@ -106,6 +106,13 @@ class PeerWorld {
   bool Reaches(runtime::RealPeer& peer, std::uint64_t height) {
     return AdvanceUntil([&] { return peer.FindLedger("mychannel")->height() >= height; });
   }
+  // A new ledger answers applications once it has given up asking the orderer for the chain's end.
+  bool Answers(runtime::RealPeer& peer) {
+    return AdvanceUntil([&] {
+      const committer::ChannelView* const view = peer.FindChannel("mychannel")->view();
+      return view != nullptr && !view->first_catch_up();
+    });
+  }
   // Waits for an answer. The peers' short pauses end, but too little time passes for a timeout.
   bool Await(const std::function<bool()>& done) {
     return AdvanceUntil(done, std::chrono::milliseconds(500)) || loop.RunUntil(done, kDeadline);

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "rpc/rpc_fixture.h"
@@ -12,39 +11,52 @@ namespace {
 
 class UnaryEndTest : public RpcFixture {
  protected:
-  // Starts a call, and answers it with more than the client's window takes at once.
-  void CallAndRespond() {
-    pending_ = connection_->Unary("/test/Large", {}, {},
-                                  [this](const base::UnaryResult& result) { code_ = result.status.code; });
+  // Starts a call whose client does not read yet, and answers it with more than the client's window takes.
+  void SetUp() override {
+    rpc_loop_ = &manual_time_;
+    server_ = Listen(PlainServer());
+    method_ = server_->ServeUnary("/test/Large", [this](auto call) { call_ = std::move(call); });
+    transport_ = Transport(PlainClient());
+    connection_ = Dial(*transport_, server_->address());
+    client_ = Open(*connection_, "/test/Large");
+    client_->SendPatterns(1, 1, /*half_close=*/true);
     ASSERT_TRUE(Wait([&] { return call_ != nullptr; }, "the call"));
     call_->Respond({.status = {}, .response = base::Bytes(std::string(std::size_t{3} << 20, 'x'))});
     ASSERT_TRUE(call_->AwaitEnd([this] { call_.reset(); }));
   }
 
-  const std::unique_ptr<GrpcServer> server_ = Listen(PlainServer());
+  base::StatusCode ReadToEnd() {
+    client_->ReadAll();
+    EXPECT_TRUE(Wait([&] { return client_->end() && call_ == nullptr; }, "both ends"));
+    return client_->end() ? client_->end()->code : base::StatusCode::kUnknown;
+  }
+
+  const base::Duration beyond_linger_ = PlainServer().limits.finish_linger + std::chrono::seconds(1);
+  std::unique_ptr<GrpcServer> server_;
   std::unique_ptr<base::UnaryCall> call_;
-  const base::Handle method_ = server_->ServeUnary("/test/Large", [this](auto call) { call_ = std::move(call); });
-  const std::unique_ptr<base::Transport> transport_ = Transport(PlainClient());
-  const std::unique_ptr<base::Connection> connection_ = Dial(*transport_, server_->address());
-  std::optional<base::StatusCode> code_;
-  base::Handle pending_;
+  base::Handle method_;
+  std::unique_ptr<base::Transport> transport_;
+  std::unique_ptr<base::Connection> connection_;
+  std::unique_ptr<StreamProbe> client_;
 };
 
 TEST_F(UnaryEndTest, TheEndIsToldWhenTheResponseHasLeft) {
-  CallAndRespond();
-  ASSERT_TRUE(Wait([&] { return call_ == nullptr && code_; }, "both ends"));
-  EXPECT_EQ(code_, base::StatusCode::kOk);
+  manual_time_.Advance(beyond_linger_);
+  EXPECT_NE(call_, nullptr);
+  EXPECT_EQ(ReadToEnd(), base::StatusCode::kOk);
 }
 
-TEST_F(UnaryEndTest, OnlyACallThatIsCutOffLosesItsResponse) {
-  for (const bool is_cut_off : {false, true}) {
-    code_.reset();
-    CallAndRespond();
-    if (is_cut_off) call_->CutOff();
-    call_.reset();
-    ASSERT_TRUE(Wait([&] { return code_.has_value(); }, "the client's end"));
-    EXPECT_EQ(code_, is_cut_off ? base::StatusCode::kCancelled : base::StatusCode::kOk);
-  }
+TEST_F(UnaryEndTest, AResponseOutlivesItsCall) {
+  call_.reset();
+  manual_time_.Advance(beyond_linger_);
+  EXPECT_EQ(ReadToEnd(), base::StatusCode::kOk);
+}
+
+TEST_F(UnaryEndTest, ACallThatIsCutOffLosesItsResponse) {
+  call_->CutOff();
+  call_.reset();
+  manual_time_.Advance(beyond_linger_);
+  EXPECT_EQ(ReadToEnd(), base::StatusCode::kCancelled);
 }
 
 }  // namespace
