@@ -122,6 +122,8 @@ events: [{at: 1s, losePrivate: mychannel}, {at: 15s, lostVolume: org1, for: 1s}]
             "");
 }
 
+// Only valid transactions prolong a wait, and the bank has few keys. With this seed, both sides keep finding keys that
+// no waiting block has written.
 TEST(StrictApplications, NoQueryFailsInAPartitionOfSeveralThresholds) {
   const auto scenario = ReadScenario(R"(
 strict: true
@@ -129,11 +131,11 @@ orderers: 1
 organizations:
   org1: {peers: 1, core: {peer.gossip.pvtData.pullRetryThreshold: 20s}}
   org2: {peers: 1, core: {peer.gossip.pvtData.pullRetryThreshold: 20s}}
-applications: {calls: [privateTransfer, privateList], every: 2s, for: 55s, slow: 0%, hasty: 0%}
+applications: {calls: [privateTransfer, purge, privateList], every: 2s, for: 55s, slow: 0%, hasty: 0%}
 blocks: 0
 events: [{at: 2s, cut: org1, from: org2, for: 50s}])",
                                      "test.yaml");
-  const Outcome outcome = scenario::Run(scenario.value(), 1);
+  const Outcome outcome = scenario::Run(scenario.value(), 3);
   EXPECT_TRUE(outcome.violations.empty());
   for (const Remark& call : outcome.failed_calls) EXPECT_TRUE(call.text.starts_with("CommitStatus")) << call.text;
 }
