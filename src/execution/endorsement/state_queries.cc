@@ -37,6 +37,8 @@ constexpr std::size_t kMaxBytesReadAhead = std::size_t{256} << 10;
 // keys, so it takes more.
 constexpr std::size_t kBytesReadAtOnce = std::size_t{4} << 20;
 constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{16} << 20;
+// A larger buffer is freed after its rows, because an open range would keep it beside the small rows that follow.
+constexpr std::size_t kMaxReusedBytes = std::size_t{1} << 20;
 // A range of a collection lets other jobs begin, and can be cancelled, after so many steps: some milliseconds.
 constexpr std::uint64_t kStepsOfRangePart = 500'000;
 // An answer grows by so much in one job, so that its call can be granted the memory step by step.
@@ -115,6 +117,7 @@ class PublicRange final : public RowSource {
     if (rows_left() > 0 || is_over_) return {};
     const std::size_t wanted = std::min(max_rows_at_once_, std::exchange(wanted_, NextWanted()));
     const std::size_t expected_bytes = rows_.empty() ? 0 : (encoded_.written().size() / rows_.size() + 1) * wanted;
+    if (encoded_.written().size() > kMaxReusedBytes) encoded_.Take();
     encoded_.Clear();
     encoded_.Reserve(std::min(expected_bytes, kMaxBytesReadAhead));
     rows_.clear();
